@@ -46,7 +46,7 @@ pub use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
 };
 pub use presets::Dialect;
-pub use queries::{Layout, query_program, session_command};
+pub use queries::{Layout, query_program, session_command, sqlite_command};
 pub use read::{config_error, load, parse, read};
 pub use shell::{client_scripts, shell_command};
 pub use template::{Field, Own, Placeholder, Template};

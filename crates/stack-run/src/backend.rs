@@ -6,6 +6,7 @@
 
 mod disk_cache;
 mod disks;
+mod doze;
 pub(crate) mod hooks;
 mod interface;
 mod observations;
@@ -21,8 +22,9 @@ mod standalone;
 
 pub(crate) use disk_cache::{DiskCache, file_version, own_version};
 pub use disks::Disks;
+pub use doze::Doze;
 pub(crate) use interface::Packet;
-pub use interface::{Backend, Event, HookEvent, Launch, RawRequest, Signal, TimeSlice};
+pub use interface::{Backend, Event, FileAccess, HookEvent, Launch, RawRequest, Signal, TimeSlice};
 pub(crate) use observations::Observations;
 pub use ports::PortMap;
 pub use project_files::{Listing, list_files};

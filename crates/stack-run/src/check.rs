@@ -5,7 +5,7 @@
 //! and `recovery` requires everything to work again after faults. `deploy` and `blocking` check a
 //! deploy step, and `hidden_errors` and `vacuous` find tests that prove nothing. `cause` and
 //! `lost_connections` only add notes to a finding. `client_failure`, `deploy_coverage` and
-//! `requests` gather evidence.
+//! `requests` gather evidence, and `rejections` decides when a fault excuses an unexpected 2xx.
 
 pub mod baseline;
 mod blocking;
@@ -24,6 +24,7 @@ mod model;
 mod once;
 pub mod race;
 pub mod recovery;
+pub(crate) mod rejections;
 pub mod requests;
 pub mod series;
 #[cfg(test)]
@@ -36,6 +37,7 @@ pub use failure::{
     CHECK, CheckResult, DEPLOY_FAILED, EXIT, Failure, LOST, NO_PROGRESS, Unrecovered,
 };
 pub use followed_by::{Rows, followed_by, side_effects};
+pub(crate) use followed_by::{Tally, tally};
 pub use model::{history, model};
 pub(crate) use once::unattributed;
 pub use once::{checks_of, once};

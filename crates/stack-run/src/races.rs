@@ -10,15 +10,27 @@
 //! `sharing` and `points` decide how often and where to interrupt a pair. `facts` and `compare`
 //! look for a difference, which `explain` turns into a finding. `observed` does the same for
 //! requests that overlapped in an ordinary run.
+//!
+//! `objects` and `limits` let several users want the same last place. `cuts` fails a request's
+//! calls, and `retries` and `effects` judge the result. `calendar` and `daily` are about scheduled
+//! jobs, and `gaps` lists what none of this could test.
 
+pub(crate) mod calendar;
 pub mod compare;
+pub(crate) mod cuts;
+pub(crate) mod daily;
+pub(crate) mod effects;
 pub mod explain;
 pub mod facts;
+pub mod gaps;
+pub(crate) mod limits;
 mod mask;
+pub(crate) mod objects;
 pub mod observed;
 pub mod plan;
 pub mod points;
 pub mod recording;
+mod retries;
 pub mod shards;
 pub(crate) mod sharing;
 pub mod step;

@@ -4,13 +4,14 @@ pub mod cluster;
 mod details;
 mod digest;
 mod entry;
+pub mod footprint;
 pub mod logs;
 pub mod snapshot;
 mod steps;
 mod transactions;
 mod wording;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -39,6 +40,9 @@ pub use transactions::Transactions;
 
 /// What a caller got if it gave up waiting.
 pub(crate) const NO_RESPONSE: &str = "no response";
+/// The resource of every file operation, except for those with the verb [`SQLITE_COMMIT`].
+pub(crate) const PLAIN_FILES: &str = "file";
+pub(crate) const SQLITE_COMMIT: &str = "commit to";
 
 #[derive(Clone, Default)]
 pub struct Record {
@@ -59,6 +63,14 @@ pub struct Record {
     pub secrets: Secrets,
     /// Why request lists could not read their responses.
     pub unreadable_responses: BTreeSet<String>,
+    /// The `followed-by` checks that found repeated values, and a call for each of their rows.
+    pub counted_checks: BTreeSet<String>,
+    /// Whether each webhook that was sent has been accepted.
+    pub webhooks: BTreeMap<WebhookId, bool>,
+    /// The calls that a stub recognized by their idempotency key, and so did not repeat.
+    pub replayed: BTreeSet<CallId>,
+    /// The hosts on which a write has failed because the disk was full.
+    pub full_disks: BTreeSet<HostId>,
     /// When each client was suspended, in order.
     pub suspensions: LiteMap<HostId, Vec<Range<u64>>>,
     /// The deploy steps that have ended.
@@ -71,6 +83,14 @@ pub struct Record {
     pub hides_steps: bool,
     /// Runs that are identical up to their checks have the same digest.
     pub digest: Option<u64>,
+}
+
+/// A webhook that `system.toml` declares.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct WebhookId {
+    pub stub: HostId,
+    /// The position of its route among the stub's responses.
+    pub route: usize,
 }
 
 /// How a deploy step affected the traffic. The field names are part of the JSON output.
@@ -150,6 +170,17 @@ pub struct Call {
 }
 
 impl Call {
+    /// The connection of a file operation, which a service makes to itself.
+    pub(crate) const DISK: ConnectionId = ConnectionId(usize::MAX);
+
+    pub fn is_file_operation(&self) -> bool {
+        self.connection == Self::DISK
+    }
+
+    pub(crate) fn is_sqlite_commit(&self) -> bool {
+        self.is_file_operation() && self.kind.signature.verb == SQLITE_COMMIT
+    }
+
     pub fn is_client_request(&self, system: &System) -> bool {
         system.role(self.from) == Role::Client && self.class > CallClass::Housekeeping
     }

@@ -185,6 +185,11 @@ impl Options {
             || self.races == Races::Auto && (self.is_whole_test() || is_later_part)
     }
 
+    /// A burst is a test of load, and not of a race.
+    pub(crate) fn has_bursts(&self) -> bool {
+        self.races != Races::Only
+    }
+
     pub(crate) fn has_regression_tests(&self) -> bool {
         self.is_whole_test() && self.kinds.is_none()
     }

@@ -25,7 +25,7 @@ use crate::evidence::findings::{accepted, accepted_at};
 use crate::evidence::obligations::Subject;
 use crate::report::{Summary, Verdict};
 use crate::search::culprits;
-use saved_run::{Needs, SavedRun};
+use saved_run::SavedRun;
 
 const AS_SAVED: &str = "as saved";
 const RACE_NOT_TESTED: &str =
@@ -82,7 +82,7 @@ pub(crate) fn test_fix<'a>(
     };
     tick_off(&exact);
     let execute = &|it: &Recipe, experiment| (lab.execute)(it, experiment).inspect(tick_off);
-    let mut verdict = widen(system, Lab { execute, ..lab }, setup, &saved.needs, exact)?;
+    let mut verdict = widen(system, Lab { execute, ..lab }, setup, saved, exact)?;
     let check =
         saved.needs.check.iter().filter(|name| system.checks.iter().all(|it| it.name != **name));
     let requests = missing.take().into_iter().map(|it| format!("the clients no longer send {it}"));
@@ -98,7 +98,7 @@ fn widen<'a>(
     system: &'a System,
     lab: Lab<'_>,
     setup: &SetupResult,
-    needs: &Needs,
+    original: &SavedRun,
     exact: RunResult,
 ) -> Result<Verdict<'a>, Halt> {
     let (saved, mut summary) = (&exact.recipe, Summary::new(system, false, setup));
@@ -113,7 +113,7 @@ fn widen<'a>(
     }
     summary.add_baseline(&calm, validation);
     if saved.races != RaceRun::None {
-        return retest_races(system, lab, summary, needs, &exact, &calm);
+        return retest_races(system, lab, summary, original, &exact, &calm);
     }
     // The fix may have changed which calls the services make.
     baseline::expect(system, &calm.record, &mut wide);
@@ -141,7 +141,7 @@ fn widen<'a>(
         tried.push(how);
     }
     tried.dedup();
-    let mut verdict = summary.replay_verdict(saved);
+    let mut verdict = summary.replay_verdict(saved, original.check());
     if !has_fired && doubtful.is_none() {
         verdict.obligations.doubt(Subject::AnyFault, Summary::NOT_INJECTED.into());
         verdict.stale = Some(missing_fault(&exact));
@@ -185,7 +185,7 @@ fn retest_races<'a>(
     system: &'a System,
     lab: Lab<'_>,
     mut summary: Summary<'a>,
-    needs: &Needs,
+    saved: &SavedRun,
     exact: &RunResult,
     calm: &RunResult,
 ) -> Result<Verdict<'a>, Halt> {
@@ -202,9 +202,9 @@ fn retest_races<'a>(
     // A race that has been kept as a regression test fails even without `strict`.
     let fails = |run: &RunResult| {
         let recurs = exact.recipe.races.recurs_in(&run.recipe.races);
-        run.failure
-            .iter()
-            .any(|it| it.fails_test(system) || recurs && needs.race.as_deref() == Some(it.id()))
+        run.failure.iter().any(|it| {
+            it.fails_test(system) || recurs && saved.needs.race.as_deref() == Some(it.id())
+        })
     };
     if let Some(position) = found.iter().position(fails) {
         return Ok(failed(system, found.swap_remove(position), "in another race trial"));
@@ -213,8 +213,8 @@ fn retest_races<'a>(
     if doubt.is_none() && new_symptoms(exact).next().is_some() {
         trials.notes.insert("one of the requests is now rejected even in sequence. Make sure that you intended this".into());
     }
-    summary.trials = Some(trials);
-    let mut verdict = summary.replay_verdict(&exact.recipe);
+    summary.set_trials(trials);
+    let mut verdict = summary.replay_verdict(&exact.recipe, saved.check());
     verdict.not_tested.splice(0..0, gaps);
     found.iter_mut().for_each(|it| it.record.hides_steps = true);
     verdict.set_races(found);

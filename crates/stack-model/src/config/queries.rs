@@ -105,6 +105,16 @@ pub fn session_command(machine: &Program) -> Command {
     )
 }
 
+/// The command that runs a statement, or else its stdin, on a service's own SQLite database.
+pub fn sqlite_command(service: &Program, sql: Option<&str>) -> Option<Command> {
+    let script = r#"file=$1/$2; shift 2; exec sqlite3 -batch -bail -init /dev/null "$file" "$@""#;
+    let mut command = Vec::from(["/bin/sh", "-c", script, "sql"].map(Template::plain));
+    command.extend(words("{data}"));
+    command.push(Template::plain(service.sqlite.as_ref()?));
+    command.extend(sql.map(Template::plain));
+    Some(Command::Words(command))
+}
+
 fn mysql_arguments(Program { name, login, .. }: &Program) -> Vec<Template> {
     let mut arguments = words(&format!("{{{name}.host}} {{{name}.port}}"));
     arguments.extend([&*login.user, &login.password, &login.database].map(Template::plain));

@@ -8,6 +8,8 @@ pub struct Races {
     pub is_strict: bool,
     /// No trial starts once the trials have sent this many requests.
     pub max_requests: u32,
+    /// Whether to let days pass, unless that depends on the signs of a scheduler.
+    pub days: Option<bool>,
     /// In lowercase. A final `*` matches anything.
     ignored: Vec<String>,
     /// The tables to compare although they look like logs or sessions.
@@ -16,7 +18,8 @@ pub struct Races {
 
 impl Races {
     pub(super) fn read(fields: Fields<'_>) -> Parsed<Self> {
-        let fields = fields.only("[races]", &["strict", "ignore", "include", "max-requests"])?;
+        let fields =
+            fields.only("[races]", &["strict", "ignore", "include", "max-requests", "days"])?;
         let names = |key| {
             let names = fields.read(key, Entry::texts)?.unwrap_or_default();
             Ok(names.iter().map(|it| it.trim().to_lowercase()).collect())
@@ -25,6 +28,7 @@ impl Races {
         Ok(Self {
             is_strict: fields.read("strict", Entry::boolean)?.unwrap_or(false),
             max_requests: max_requests.unwrap_or(1_500).into(),
+            days: fields.read("days", Entry::boolean)?,
             ignored: names("ignore")?,
             included: names("include")?,
         })

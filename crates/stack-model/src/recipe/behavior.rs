@@ -47,6 +47,9 @@ pub struct Behavior {
     pub reports_first_trial: bool,
     /// Whether presets get their timer slack.
     pub has_timer_slack: bool,
+    /// Whether trials also fail every call, share objects, lower limits, send bursts, let days pass
+    /// and see files.
+    pub has_further_trials: bool,
 }
 
 impl Recipe {
@@ -86,6 +89,7 @@ impl Behavior {
             redacts_encodings_at_once: version >= 9,
             reports_first_trial: version >= 9,
             has_timer_slack: version >= 9,
+            has_further_trials: version >= 9,
         }
     }
 

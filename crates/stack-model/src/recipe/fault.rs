@@ -341,6 +341,9 @@ pub struct Recipe {
     /// The tables and keys that the checks read in the fault-free run, if the file has a deploy.
     #[serde(default, skip_serializing_if = "is_default")]
     pub checked: BTreeSet<String>,
+    /// The `followed-by` checks that need a call for each row, even if rows have the same value.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub counted: BTreeSet<String>,
     /// In a fault-free control run, when the faults of the original run ended.
     #[serde(default)]
     pub control_ms: Option<u64>,
@@ -426,6 +429,9 @@ pub struct Expected {
     pub is_steady: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     pub calls_preset: bool,
+    /// If it is an expected rejection, the requests that may affect it, provided that is known.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub depends_on: Option<BTreeSet<String>>,
     /// Whether it is a client request or background work. This and the remaining fields are set
     /// only if there is a deploy.
     #[serde(default, skip_serializing_if = "is_default")]

@@ -29,6 +29,7 @@ pub struct Selection {
     pub requests: Vec<String>,
     /// The fingerprints of the pairs whose results are already known.
     pub known: BTreeSet<u64>,
+    pub skips_bursts: bool,
 }
 
 /// A pair whose overlap made a difference.
@@ -75,12 +76,28 @@ pub enum PairKind {
     Reversed(String),
     /// The same request with another user's login, but with A's IDs.
     SameObject,
+    /// Another user's request for the object that A's user has created in this step.
+    SharedObject(usize),
     /// A later request, which the replicas are not ready for.
     Lag,
     /// A second delivery of the same webhook.
     Redelivery,
     /// The retry after A has lost a connection.
     Retry,
+    /// Many more requests like A, all at once.
+    Burst,
+    /// There is no B. After one visit, a few days pass.
+    Days(ClockChange),
+}
+
+/// The start or end of daylight saving time.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct ClockChange {
+    /// A Unix time.
+    pub at: i64,
+    pub zone: String,
+    /// How many seconds the zone is ahead of UTC, before and after.
+    pub offsets: [i32; 2],
 }
 
 /// The data that a trial starts from.
@@ -97,6 +114,28 @@ pub enum Start {
     RepeatedFromSetup(u64),
     /// The rows from the setup, with a counter that has room for one more change.
     LastOne(Counter),
+    /// A limit has been lowered until it has room for one more request.
+    Lowered(Limit),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Limit {
+    pub place: LimitPlace,
+    pub value: u64,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LimitPlace {
+    /// A JSON pointer into the body of an earlier step.
+    Field {
+        step: usize,
+        pointer: String,
+    },
+    Column {
+        table: String,
+        column: String,
+    },
 }
 
 /// A column that a request changes by a fixed amount, towards zero or towards a `limit` column.
@@ -146,7 +185,15 @@ impl RaceRun {
 impl Start {
     /// Whether every trial first puts back the rows from the setup.
     pub const fn restores(&self) -> bool {
-        !matches!(self, Self::Current | Self::Repeated(_))
+        self.edits_rows() || matches!(self, Self::Initial | Self::RepeatedFromSetup(_))
+    }
+
+    /// Whether it changes rows in a way that the next trial has to undo.
+    pub const fn edits_rows(&self) -> bool {
+        matches!(
+            self,
+            Self::LastOne(_) | Self::Lowered(Limit { place: LimitPlace::Column { .. }, .. })
+        )
     }
 
     /// How often the request is sent before the pair.
@@ -170,12 +217,21 @@ impl Suspect {
 
 impl PairKind {
     pub const fn has_two_users(&self) -> bool {
-        matches!(self, Self::Users | Self::Reversed(_) | Self::SameObject)
+        self.shares_object() || matches!(self, Self::Users | Self::Reversed(_))
+    }
+
+    pub const fn shares_object(&self) -> bool {
+        matches!(self, Self::SameObject | Self::SharedObject(_))
+    }
+
+    /// Whether its trials may leave a service broken, so that they have to come last.
+    pub const fn is_disruptive(&self) -> bool {
+        matches!(self, Self::Retry | Self::Burst | Self::Days(_))
     }
 
     /// Whether B is made up, so that the service may well reject it.
     pub const fn is_guess(&self) -> bool {
-        matches!(self, Self::Varied(_) | Self::Reversed(_) | Self::SameObject)
+        self.shares_object() || matches!(self, Self::Varied(_) | Self::Reversed(_))
     }
 
     /// Whether either request could come first.

@@ -131,13 +131,26 @@ impl Expectation {
 
     /// The values that have no side effect.
     pub fn missing<'a>(&self, values: &BTreeSet<&'a str>, effects: &[SideEffect]) -> Vec<&'a str> {
+        let counts = self.counts(values, effects).into_iter();
+        counts.filter(|(_, count)| *count == 0).map(|(value, _)| value).collect()
+    }
+
+    /// How many side effects each of these values has.
+    pub fn counts<'a>(
+        &self,
+        values: &BTreeSet<&'a str>,
+        effects: &[SideEffect],
+    ) -> BTreeMap<&'a str, usize> {
         let phrase = |value: &str| self.pattern(value).to_ascii_lowercase();
-        let (finder, mut found) =
-            (Finder::new(values.iter().map(|it| phrase(it))), BTreeSet::new());
+        let finder = Finder::new(values.iter().map(|value| phrase(value)));
+        let mut counts = BTreeMap::<&str, usize>::new();
         for text in self.texts(effects) {
-            found.extend(finder.find(&text).into_iter().map(|it| it.1));
+            for found in set_of(finder.find(&text).into_iter().map(|(_, found)| found)) {
+                *counts.entry(found).or_default() += 1;
+            }
         }
-        values.iter().copied().filter(|it| !found.contains(&*phrase(it))).collect()
+        let count = |value| counts.get(&*phrase(value)).copied().unwrap_or(0);
+        values.iter().map(|value| (*value, count(value))).collect()
     }
 
     pub fn pattern(&self, value: &str) -> String {

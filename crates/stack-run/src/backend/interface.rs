@@ -6,14 +6,22 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use splitbrain_core::DiskLoss;
-use splitbrain_machine::hooks::{Hooks, Origin, Waiting};
+use splitbrain_machine::hooks::{Hooks, Origin, StackFrame, Waiting};
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
-use splitbrain_machine::wire::PowerCutLimit;
+use splitbrain_machine::wire::{FileOperation, PowerCutLimit};
 use splitbrain_stack_model::config::Target;
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 
+use super::doze::Doze;
+use crate::record::WebhookId;
+
 pub trait Backend {
     fn now(&self) -> u64;
+
+    /// How long the setup took, by which the hosts' wall clocks are ahead.
+    fn age(&self) -> u64 {
+        0
+    }
 
     /// The address at which a host reaches a target. Without a caller, the target's peer address.
     fn address(&self, caller: Option<HostId>, target: Target) -> SocketAddrV4;
@@ -126,6 +134,14 @@ pub struct TimeSlice {
     pub(crate) has_unsent_data: bool,
 }
 
+/// A thread that is waiting to use a file.
+pub struct FileAccess {
+    pub host: HostId,
+    pub thread: i32,
+    pub operation: FileOperation,
+    pub frames: Vec<StackFrame>,
+}
+
 /// A request that is ready to be sent.
 #[derive(Clone)]
 pub struct RawRequest {
@@ -151,6 +167,16 @@ pub enum Signal {
     FreeDisk,
     /// Sets how many milliseconds the host's wall clock is ahead, even after a restart.
     ShiftClock(i64),
+    /// Starts or stops skipping the host's brief sleeps.
+    Doze(Option<Doze>),
+    /// Makes the host wait at each [`Event::FileOperation`], until its disk is reset.
+    ReportFileOperations,
+    FinishFileOperation {
+        thread: i32,
+        fails: bool,
+    },
+    /// Discards everything that a stopped host has written since the setup.
+    ResetDisk,
 }
 
 pub enum Event {
@@ -169,6 +195,7 @@ pub enum Event {
     Thread(ConnectionId, Side, i32),
     TimeSlice(TimeSlice),
     Hook(HookEvent),
+    FileOperation(FileAccess),
     Stdout(HostId, Vec<u8>),
     Stderr(HostId, Vec<u8>),
     Listening(HostId),
@@ -186,13 +213,17 @@ pub enum Event {
     WritesLost(HostId, u32),
     /// A power cut could not affect this file.
     WritesKept(HostId, PowerCutLimit, String),
+    /// A write failed because the disk is full.
+    OutOfSpace(HostId),
     Warning(HostId, String),
     /// A built-in program found a mistake in `system.toml`, unless a fault explains what it saw.
     Misconfigured(String),
     /// A request list could not read a response, for this reason.
     Unreadable(String),
     /// A stub wants to send this request.
-    Webhook(RawRequest),
+    Webhook(WebhookId, RawRequest),
+    /// A stub is about to repeat its response to an earlier call with the same idempotency key.
+    Replayed(ConnectionId),
     /// The rejection that a request list got on this connection is the one that it expects.
     Expected(ConnectionId),
     /// The response on this connection reports an error, despite its status.
@@ -224,8 +255,12 @@ impl Event {
         Self::Connect { connection, from, to, syn: Packet::Syn { client_port: 0x8000 + offset } }
     }
 
-    /// Whether it says that the host is listening or has exited. Killing the host makes that stale.
+    /// Whether it says that the host is listening, waiting or gone. Killing it makes that stale.
     pub(super) fn is_status_of(&self, host: HostId) -> bool {
-        matches!(self, Self::Exited(id, ..) | Self::Listening(id) if *id == host)
+        match self {
+            Self::Exited(id, ..) | Self::Listening(id) => *id == host,
+            Self::FileOperation(access) => access.host == host,
+            _ => false,
+        }
     }
 }

@@ -259,6 +259,10 @@ impl Backend for Real<'_> {
             | Signal::Wake
             | Signal::FillDisk
             | Signal::FreeDisk
+            | Signal::Doze(_)
+            | Signal::ReportFileOperations
+            | Signal::FinishFileOperation { .. }
+            | Signal::ResetDisk
             | Signal::ShiftClock(_) => return,
         };
         self.processes.get(&host).map(|process| process.group.signal(unix));

@@ -129,6 +129,10 @@ impl Backend for Scripted<'_> {
             | Signal::Wake
             | Signal::FillDisk
             | Signal::FreeDisk
+            | Signal::Doze(_)
+            | Signal::ReportFileOperations
+            | Signal::FinishFileOperation { .. }
+            | Signal::ResetDisk
             | Signal::ShiftClock(_) => {}
         }
     }

@@ -13,11 +13,12 @@ use splitbrain_machine::wire::{self, Effect, Input, Kind as Packet, Order, Segme
 use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
 use splitbrain_stack_model::config::{System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
-use splitbrain_stack_model::time::MS;
+use splitbrain_stack_model::time::{MS, SECOND};
 use typed_index_collections::TiVec;
 
 use super::disks::Disks;
-use super::interface::{Backend, Event, HookEvent, Launch, Signal, TimeSlice};
+use super::doze::Doze;
+use super::interface::{Backend, Event, FileAccess, HookEvent, Launch, Signal, TimeSlice};
 use super::observations::Observations;
 use super::{preset_disk, standalone};
 use crate::backend::hooks::Terminal;
@@ -61,6 +62,9 @@ struct Host {
     is_disk_full: bool,
     /// How far its wall clock is ahead, in nanoseconds.
     clock_shift: i64,
+    doze: Option<Doze>,
+    /// When it last had something else to do than to handle a timer.
+    last_input: u64,
 }
 
 struct Connection {
@@ -217,6 +221,9 @@ impl<'a> Simulated<'a> {
     }
 
     fn run(&mut self, host: HostId, input: Input) {
+        if !matches!(input, Input::Wake) {
+            self.hosts[host].last_input = self.now;
+        }
         let report = self.ask_to_run(host, input);
         self.apply(host, report);
     }
@@ -229,7 +236,7 @@ impl<'a> Simulated<'a> {
     }
 
     fn apply(&mut self, host: HostId, report: wire::Report) {
-        self.hosts[host].wake = report.wake;
+        self.hosts[host].wake = self.wake_time(host, &report);
         self.hosts[host].awaits_input = report.awaits_input;
         let has_ended = report.effects.iter().any(|it| matches!(it, Effect::Ended(..)));
         for effect in report.effects {
@@ -239,6 +246,14 @@ impl<'a> Simulated<'a> {
         if has_ended {
             self.crash(host, DiskLoss::KeepAll);
         }
+    }
+
+    fn wake_time(&self, host: HostId, report: &wire::Report) -> Option<u64> {
+        let Host { doze, last_input, clock_shift, .. } = self.hosts[host];
+        let Some(doze) = doze.filter(|_| !report.is_busy) else { return report.wake };
+        let date = self.system.date.map_or(wire::DEFAULT_DATE, u64::from);
+        let wall_offset = (date * SECOND + self.disks.age).wrapping_add_signed(clock_shift);
+        report.wake.map(|due| doze.postpone(due, self.now, last_input, wall_offset))
     }
 
     fn crash(&mut self, host: HostId, loss: DiskLoss) {
@@ -289,6 +304,10 @@ impl<'a> Simulated<'a> {
                 return None;
             }
             Effect::Writes(_) => return None,
+            Effect::OutOfSpace => Event::OutOfSpace(host),
+            Effect::FileOperation { thread, operation, frames } => {
+                Event::FileOperation(FileAccess { host, thread, operation, frames })
+            }
             Effect::NotTested(limit, file) => Event::WritesKept(host, limit, file),
             Effect::Denied(what) => Event::Denied(host, what),
             Effect::WroteOutside(path) => {
@@ -336,6 +355,10 @@ impl<'a> Simulated<'a> {
 impl Backend for Simulated<'_> {
     fn now(&self) -> u64 {
         self.now
+    }
+
+    fn age(&self) -> u64 {
+        self.disks.age
     }
 
     fn address(&self, caller: Option<HostId>, target: Target) -> SocketAddrV4 {
@@ -401,6 +424,20 @@ impl Backend for Simulated<'_> {
             }
             Signal::ShiftClock(ms) => {
                 self.hosts[host].clock_shift = ms.saturating_mul(MS.cast_signed());
+            }
+            Signal::Doze(doze) => {
+                let Host { doze: own, wake, .. } = &mut self.hosts[host];
+                *own = doze;
+                *wake = wake.map(|_| self.now);
+            }
+            Signal::ReportFileOperations => _ = self.ask(host, What::ReportFileOperations),
+            Signal::FinishFileOperation { thread, fails } => {
+                self.run(host, Input::FinishFileOperation { thread, fails });
+            }
+            Signal::ResetDisk => {
+                let Host { machine, acks, .. } = &mut self.hosts[host];
+                *machine = None;
+                acks.clear();
             }
         }
     }

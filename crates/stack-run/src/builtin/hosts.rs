@@ -308,6 +308,10 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.now()
     }
 
+    fn age(&self) -> u64 {
+        self.inner.age()
+    }
+
     fn address(&self, caller: Option<HostId>, target: Target) -> SocketAddrV4 {
         self.inner.address(caller, target)
     }

@@ -11,7 +11,7 @@ use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, Route, 
 
 use super::generated;
 use crate::backend::{Event, Packet, RawRequest};
-use crate::record::bare;
+use crate::record::{WebhookId, bare};
 
 /// The path at which a stub lists the requests that it has received.
 const LOG_PATH: &str = "/__requests";
@@ -109,6 +109,7 @@ impl<'a> StubServer<'a> {
                 }
             };
             let response = self.respond(&request);
+            self.events.extend(response.is_replayed.then_some(Event::Replayed(connection)));
             self.send(connection, Packet::Data(response.bytes(&request)));
             let closes =
                 request.header("connection").is_some_and(|it| it.eq_ignore_ascii_case("close"));
@@ -129,7 +130,8 @@ impl<'a> StubServer<'a> {
         if request.path() == LOG_PATH {
             return Response::json(200, &self.log.iter().map(Exchange::to_json).collect());
         }
-        let Some(canned) = self.stub.responses.iter().find(|it| it.route.matches(request)) else {
+        let Some(route) = self.stub.responses.iter().position(|it| it.route.matches(request))
+        else {
             let (method, path, name) =
                 (&request.method, request.path(), self.system.name(self.host));
             let why = format!(
@@ -141,6 +143,7 @@ impl<'a> StubServer<'a> {
             }
             return Response::error(404, &why);
         };
+        let canned = &self.stub.responses[route];
         let field = self.stub.idempotency_key.as_ref().filter(|_| request.method != "GET");
         let key = field
             .and_then(|it| canned.route.field(request, it).or(request.header(it).map(Value::from)));
@@ -171,13 +174,18 @@ impl<'a> StubServer<'a> {
             let lookup = |name: &str| {
                 name.strip_prefix("response.").map_or_else(|| lookup(name), |it| response.field(it))
             };
-            let event = self.webhook(webhook, &lookup);
+            let event = self.webhook(route, webhook, &lookup);
             self.events.push_back(event);
         }
         Response { status: canned.status, headers, body, is_replayed: false }
     }
 
-    fn webhook(&self, request: &Request, lookup: &dyn Fn(&str) -> Option<Value>) -> Event {
+    fn webhook(
+        &self,
+        route: usize,
+        request: &Request,
+        lookup: &dyn Fn(&str) -> Option<Value>,
+    ) -> Event {
         let (system, from) = (self.system, self.host);
         if let Some(name) = request.uses.iter().find(|it| lookup(it).is_none()) {
             let stub = system.name(from);
@@ -189,7 +197,8 @@ impl<'a> StubServer<'a> {
         let no_cookies = CookieJar::default();
         let bytes = request
             .render(system.sender(&port, &no_cookies, 0), &|it| lookup(it).unwrap_or_default());
-        Event::Webhook(RawRequest { from, to, method: request.method.clone(), bytes })
+        let request = RawRequest { from, to, method: request.method.clone(), bytes };
+        Event::Webhook(WebhookId { stub: from, route }, request)
     }
 
     fn has_route(&self, request: &Message) -> bool {

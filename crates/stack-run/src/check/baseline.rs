@@ -14,7 +14,7 @@ use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
 use splitbrain_stack_model::time::duration;
 
 use super::series::{self, Attempt, LONG_WAIT, Series, Source};
-use super::{cause, deploy_coverage};
+use super::{cause, deploy_coverage, rejections};
 use crate::record::cluster::Cluster;
 use crate::record::{Call, Position, Record};
 
@@ -250,7 +250,11 @@ fn idle_clients(system: &System, record: &Record) -> Validation {
 pub fn expect(system: &System, record: &Record, recipe: &mut Recipe) {
     let all = series::all(system, record);
     recipe.expected = expectations(system, &all);
+    for (name, writes) in rejections::dependencies(system, record) {
+        recipe.expected.entry(name).and_modify(|expected| expected.depends_on = Some(writes));
+    }
     recipe.checked = deploy_coverage::checked(system, record);
+    recipe.counted.clone_from(&record.counted_checks);
     let writers = deploy_coverage::writers(system, record, Position::default());
     let warm = series::requests(system, record).next().map_or(0, |it| it.sent) + system.time / 4;
     for series in all.iter().filter(|_| !system.deploy.is_empty()) {

@@ -6,7 +6,7 @@ use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, CheckId, HostId, OperationId};
 use splitbrain_stack_model::recipe::fault::FindingKind;
 
-use super::race::{Harm, RACE_DATA, RACE_RETRY, Race};
+use super::race::{Harm, Race, is_about_data};
 use crate::record::{Call, Record, values};
 
 pub const CHECK: &str = "CHECK-FAILED";
@@ -134,7 +134,7 @@ impl Failure {
     }
 
     pub fn is_race_in_data(&self) -> bool {
-        [RACE_DATA, RACE_RETRY].contains(&self.id())
+        is_about_data(self.id())
     }
 
     pub fn fails_test(&self, system: &System) -> bool {

@@ -29,16 +29,64 @@ pub struct Rows<'a> {
     pub after: &'a str,
 }
 
+/// Whether the rows that share a value also have a side effect each.
+pub(crate) enum Tally {
+    /// Every new row has a value of its own.
+    Distinct,
+    Complete,
+    Short(Box<Failure>),
+}
+
+impl<'a> Rows<'a> {
+    /// Each value, with the number of rows that it has gained.
+    fn new_values(self) -> BTreeMap<&'a str, usize> {
+        let values = |printed: &'a str| {
+            printed.lines().map(str::trim).filter(|it| !["", "NULL"].contains(it))
+        };
+        let mut counts = BTreeMap::<_, usize>::new();
+        values(self.after).for_each(|value| *counts.entry(value).or_default() += 1);
+        // A value that was there before the clients started needs no side effect.
+        values(self.before).for_each(|value| _ = counts.remove(value));
+        counts
+    }
+}
+
+/// Counts the side effects of each value that several rows have.
+pub(crate) fn tally(
+    system: &System,
+    record: &Record,
+    expected: &Expectation,
+    rows: Rows<'_>,
+) -> Tally {
+    let mut repeated = rows.new_values();
+    repeated.retain(|_, count| *count > 1);
+    if repeated.is_empty() {
+        return Tally::Distinct;
+    }
+    let effects = side_effects(system, record, &|call| call.kind.to == expected.server);
+    let calls = expected.counts(&set_of(repeated.keys().copied()), &effects);
+    let Some((value, stored)) = repeated.iter().find(|(value, stored)| calls[*value] < **stored)
+    else {
+        return Tally::Complete;
+    };
+    let sentence = format!(
+        "{} was stored {stored} times, but {} got only {} {} for it",
+        shown(value, 200),
+        system.programs[expected.server].name,
+        calls[value],
+        expected.call
+    );
+    Tally::Short(Failure::new(CHECK, sentence).into())
+}
+
 pub fn followed_by(
     system: &System,
     record: &Record,
     expected: &Expectation,
     rows: Rows<'_>,
 ) -> CheckResult {
-    let [before, after] = [rows.before, rows.after].map(|printed| {
-        set_of(printed.lines().map(str::trim).filter(|it| !["", "NULL"].contains(it)))
-    });
-    let (values, server) = (&after - &before, &system.programs[expected.server].name);
+    let values = set_of(rows.new_values().into_keys());
+    let server = &system.programs[expected.server].name;
     if values.is_empty() {
         return CheckResult::Undecided("it found no new rows after the clients had run".into());
     }

@@ -10,7 +10,10 @@ use splitbrain_stack_model::ids::{CallId, HostId};
 
 use super::series;
 use crate::record::cluster::Cluster;
-use crate::record::{CallKind, Position, Record};
+use crate::record::{Call, CallKind, EntryKind, Position, Record};
+
+/// What a server responds with when it is broken, as opposed to when it is not the leader.
+const CRASH_STATUSES: [&str; 5] = ["500", "502", "504", "INTERNAL", "UNKNOWN"];
 
 /// The members that have the same role as this host, including itself.
 pub(super) fn peers(cluster: Option<&Cluster>, host: HostId) -> &[HostId] {
@@ -54,14 +57,47 @@ pub(super) fn went_to_leader(system: &System, record: &Record, id: CallId, since
     }
     let cluster = Cluster::find(system, record);
     let peers = peers(cluster.as_ref(), refused.to);
-    // In a pair, a single broken member would look the same.
-    peers.len() > 2 && peers.contains(&leader)
+    // With more members, the others refuse too. In a pair, a broken member would look the same.
+    peers.contains(&leader) && (peers.len() > 2 || is_follower(system, record, refused, since))
+}
+
+/// Whether one of two members has refused a request because of its role: it did so on purpose, it
+/// still talks to its peer, and only one of them served such requests before the first fault.
+fn is_follower(system: &System, record: &Record, refused: &Call, since: u64) -> bool {
+    let is_deliberate = refused.is_delivered && !CRASH_STATUSES.contains(&refused.code());
+    let is_connected = record.calls.iter().any(|call| {
+        let hosts = [call.from, call.to];
+        call.sent >= since
+            && call.has_succeeded()
+            && hosts.contains(&refused.to)
+            && hosts.iter().all(|host| system.program(*host).is_service())
+    });
+    let fault = record.entries.iter().find(|entry| matches!(entry.kind, EntryKind::Fault { .. }));
+    let served_earlier = series::requests(system, record).filter(|call| {
+        fault.is_some_and(|fault| call.sent < fault.at)
+            && call.has_succeeded()
+            && call.kind.signature == refused.kind.signature
+    });
+    is_deliberate && is_connected && set_of(served_earlier.map(|call| call.to)).len() <= 1
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::check::fixture::{record, system};
+
+    #[test]
+    fn in_a_pair_only_a_member_that_works_counts_as_a_follower() {
+        let system = system("machines.spare = 'x'\ntest.cluster = ['app', 'spare']");
+        let heartbeat = "app spare GET /ping: @50 200";
+        for (refusal, traffic, expected) in
+            [("503", heartbeat, true), ("500", heartbeat, false), ("503", "", false)]
+        {
+            let calls = format!("c app PUT /a: {refusal}; c spare PUT /a: @20 200; {traffic}");
+            let record = record(&system, 0, &calls);
+            assert_eq!(went_to_leader(&system, &record, CallId(0), 0), expected, "{calls}");
+        }
+    }
 
     #[test]
     fn a_failover_is_over_once_any_peer_serves_the_request() {

@@ -8,6 +8,14 @@ use splitbrain_stack_model::ids::CallId;
 pub const RACE_ERROR: &str = "RACE-ERROR";
 pub const RACE_DATA: &str = "RACE-DATA";
 pub(crate) const RACE_RETRY: &str = "RACE-RETRY";
+pub(crate) const RACE_SUCCESS: &str = "RACE-SUCCESS";
+pub(crate) const RACE_BURST: &str = "RACE-BURST";
+pub const DAILY_JOB: &str = "DAILY-JOB";
+
+/// Whether a finding is a difference in data, which only fails a strict test.
+pub fn is_about_data(id: &str) -> bool {
+    [RACE_DATA, RACE_RETRY, RACE_SUCCESS, DAILY_JOB].contains(&id)
+}
 
 #[derive(Clone)]
 pub struct Race {
@@ -28,6 +36,8 @@ pub enum Harm {
     /// Something outside the system happens twice, such as a payment or an email.
     RepeatedEffect,
     FailedCheck,
+    /// The service stops serving everyone.
+    Outage,
     /// Something that a user asked for is done twice, such as an order.
     RepeatedWork,
     WrongData,
@@ -44,6 +54,18 @@ pub struct Contrast {
     pub subject: String,
     pub actual: String,
     pub serial: String,
+    /// What kind of run `serial` comes from.
+    #[serde(skip)]
+    pub label: &'static str,
+}
+
+/// Where a request keeps the data that a race has damaged.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Store {
+    SqlServer,
+    Sqlite,
+    Redis,
+    Files,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -55,9 +77,13 @@ pub struct Pattern {
 }
 
 impl Contrast {
+    pub const fn new(subject: String, actual: String, serial: String) -> Self {
+        Self { subject, actual, serial, label: "in sequence" }
+    }
+
     /// The label and the text for each run.
     pub fn lines(&self) -> [(&'static str, String); 2] {
-        [("this run", &self.actual), ("in sequence", &self.serial)]
+        [("this run", &self.actual), (self.label, &self.serial)]
             .map(|(label, text)| (label, format!("{}: {text}", self.subject)))
     }
 }
@@ -67,11 +93,6 @@ impl Pattern {
         name: "lost update",
         fix: "compute the new value in the UPDATE itself, or read the row with FOR UPDATE",
         lesson: "sql-races",
-    };
-    pub(crate) const LOST_KEY_UPDATE: Self = Self {
-        name: "lost update",
-        fix: "use one atomic command such as INCR, a script, or WATCH with a retry",
-        lesson: "redis",
     };
     pub(crate) const CHECK_THEN_INSERT: Self = Self {
         name: "check then insert",
@@ -138,6 +159,64 @@ impl Pattern {
         fix: "read from the primary after a write, or wait for the replica to catch up",
         lesson: "postgres-replicas",
     };
+    pub(crate) const REPEATED_CALL: Self = Self {
+        name: "repeated side effect",
+        fix: "send an idempotency key that is the same for every retry of the request",
+        lesson: "idempotent-endpoint",
+    };
+    pub(crate) const REPEATED_EMAIL: Self = Self {
+        name: "repeated side effect",
+        fix: "commit a record of the email before you send it, and check that on a retry",
+        lesson: "idempotent-endpoint",
+    };
+    pub(crate) const IGNORED_KEY: Self = Self {
+        name: "ignored idempotency key",
+        fix: "store the key under a unique constraint, in the same transaction as its effect",
+        lesson: "idempotent-endpoint",
+    };
+    pub(crate) const SWALLOWED_ERROR: Self = Self {
+        name: "swallowed error",
+        fix: "respond with an error, or retry the call from an outbox until it succeeds",
+        lesson: "idempotent-endpoint",
+    };
+    pub(crate) const POOL_DEADLOCK: Self = Self {
+        name: "pool deadlock",
+        fix: "pass on the connection or worker that a request has, instead of waiting for another",
+        lesson: "load",
+    };
+    pub(crate) const CLOCK_CHANGE: Self = Self {
+        name: "daylight saving time",
+        fix: "compute each run from the local date in its time zone, and record the dates that are done",
+        lesson: "time",
+    };
+    pub(crate) const UNCLAIMED_DAY: Self = Self {
+        name: "unclaimed work",
+        fix: "claim each day's run first, with an INSERT under a unique constraint",
+        lesson: "queues",
+    };
+
+    /// The same pattern, with advice that a store can follow.
+    pub(crate) fn for_store(self, store: Store) -> Self {
+        let is_about_locks =
+            [Self::LOST_UPDATE, Self::CHECK_THEN_ACT, Self::WRITE_SKEW, Self::UNHANDLED_CONFLICT];
+        match store {
+            _ if !is_about_locks.contains(&self) => self,
+            Store::SqlServer => self,
+            Store::Sqlite => Self {
+                fix: "put the read and the write in one transaction that starts with BEGIN IMMEDIATE",
+                ..self
+            },
+            Store::Redis => Self {
+                fix: "use one atomic command such as INCR or SET XX, a script, or WATCH with a retry",
+                lesson: "redis",
+                ..self
+            },
+            Store::Files => Self {
+                fix: "hold a lock from the read to the write, and replace the file with a rename",
+                ..self
+            },
+        }
+    }
 
     /// The pattern behind a PostgreSQL or MySQL error that concurrency can cause.
     pub fn of_error(code: &str) -> Option<Self> {

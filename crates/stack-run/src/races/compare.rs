@@ -13,7 +13,7 @@ use super::trial::{A, B, Reply, Schedule, Trial};
 use crate::check::race::{Contrast, RACE_DATA, RACE_ERROR, RACE_RETRY};
 use crate::record::Record;
 
-pub(super) const RESPONSES: &str = "responses";
+pub(crate) const RESPONSES: &str = "responses";
 const ROWS_SHOWN: usize = 4;
 
 pub(crate) struct References {
@@ -32,9 +32,19 @@ pub struct Difference {
     pub(crate) contrasts: Vec<Contrast>,
     /// Whether the service rejected one of the requests.
     pub(crate) has_loser: bool,
+    /// The finding's whole message, unless that is made from the other fields.
+    pub(crate) headline: Option<String>,
+    /// Whether every instance of a service has run a scheduled job.
+    pub(crate) is_on_each_instance: bool,
 }
 
 impl Difference {
+    /// The name of a call to a stub that was made too often.
+    pub(crate) fn repeated_effect(&self) -> Option<&str> {
+        let mut calls = self.surplus.iter().filter(|(kind, _)| *kind == FactKind::Called);
+        calls.next().map(|(_, name)| name.as_str())
+    }
+
     /// Is the same for another trial that differs in the same way.
     pub(crate) fn fingerprint(&self, trial: &Trial) -> u64 {
         Fingerprint::of(&(self.id, &self.subjects, &self.surplus, trial.statuses())).0
@@ -56,13 +66,13 @@ impl References {
     }
 
     pub(crate) fn compare(&self, trial: &Trial) -> Option<Difference> {
-        let is_void = match self.kind {
-            // The service did without the lost call, or the hold made it time out.
-            PairKind::Retry => trial.replies[B].is_none(),
-            PairKind::Background => trial.held.is_none() || !trial.has_succeeded(A),
-            PairKind::Callback => trial.held.is_none(),
-            _ => false,
-        };
+        match &trial.cut {
+            Some(cut) => self.compare_cut(trial, cut),
+            None => self.compare_results(trial),
+        }
+    }
+
+    pub(super) fn compare_results(&self, trial: &Trial) -> Option<Difference> {
         let (mask, accepted) = (self.mask(), self.accepted(trial));
         let view = |trial: &Trial| {
             let mut view = mask.view(&trial.facts);
@@ -74,7 +84,8 @@ impl References {
             .trials
             .iter()
             .filter(|it| self.is_serial(&it.0) || Some(&it.0) == accepted.as_ref());
-        let views = allowed.filter(|_| !is_void).map(|it| (self.is_serial(&it.0), view(&it.1)));
+        let views =
+            allowed.filter(|_| !self.is_void(trial)).map(|it| (self.is_serial(&it.0), view(&it.1)));
         // Unless a reference matches, a complete serial run makes the clearest comparison.
         let (_, serial) = views
             .min_by_key(|(is_serial, it)| (*it != actual, !is_serial, distance(it, &actual)))?;
@@ -108,7 +119,16 @@ impl References {
             None => RACE_DATA,
         };
         let has_loser = accepted.is_some();
-        Some(Difference { id, error, surplus, contrasts: contrasts.collect(), subjects, has_loser })
+        let contrasts = contrasts.collect();
+        Some(Difference {
+            id,
+            error,
+            surplus,
+            contrasts,
+            subjects,
+            has_loser,
+            ..Difference::default()
+        })
     }
 
     /// If the trial rejected a request, the schedule with only the other one. A service may turn
@@ -141,7 +161,17 @@ impl References {
         self.mask().unstable.into_iter().filter(|it| it.0 != FactKind::Duplicate).map(|it| it.1)
     }
 
-    fn mask(&self) -> Mask {
+    fn is_void(&self, trial: &Trial) -> bool {
+        match self.kind {
+            // The service did without the lost call, or the hold made it time out.
+            PairKind::Retry => trial.replies[B].is_none(),
+            PairKind::Background => trial.held.is_none() || !trial.has_succeeded(A),
+            PairKind::Callback => trial.held.is_none(),
+            _ => false,
+        }
+    }
+
+    pub(super) fn mask(&self) -> Mask {
         let twins = self.trials.iter().enumerate().filter_map(|(position, (schedule, trial))| {
             let (_, first) = self.trials[..position].iter().find(|it| it.0 == *schedule)?;
             Some([&first.facts[..], &trial.facts])
@@ -190,7 +220,7 @@ impl References {
             Vec::from_iter(replies).join(", ")
         };
         let (actual, serial) = (text(trial), text(self.serial().next()?));
-        (actual != serial).then(|| Contrast { subject: RESPONSES.into(), actual, serial })
+        (actual != serial).then(|| Contrast::new(RESPONSES.into(), actual, serial))
     }
 }
 
@@ -217,7 +247,7 @@ fn distance(one: &View, other: &View) -> (usize, usize) {
     (subjects.iter().filter(|it| it.0 != FactKind::Read).count(), subjects.len())
 }
 
-fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
+pub(super) fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
     let [actual, serial] = [actual, serial].map(|it| it.get(subject).map_or(&[][..], |it| it));
     let describe = |own: &[Fields], other: &[Fields]| {
         let noun = match subject.0 {
@@ -239,11 +269,7 @@ fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
             .filter(|it| !it.is_empty());
         rows.fold(count, |text, row| format!("{text} ({row})"))
     };
-    Contrast {
-        subject: subject.1.clone(),
-        actual: describe(actual, serial),
-        serial: describe(serial, actual),
-    }
+    Contrast::new(subject.1.clone(), describe(actual, serial), describe(serial, actual))
 }
 
 /// Starts with the fields in which a row differs from the others.

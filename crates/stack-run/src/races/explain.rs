@@ -5,15 +5,18 @@ use std::collections::BTreeSet;
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::{CallClass, Effect};
-use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
+use splitbrain_stack_model::messages::mail::SEND;
+use splitbrain_stack_model::protocol::{CallClass, Effect, Resource};
+use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
 
 use super::compare::{Difference, RESPONSES, status_text};
+use super::effects::SideEffect;
 use super::facts::FactKind;
-use super::points::{Footprint, is_redis, is_write, target};
+use super::points::Moment;
 use super::trial::{A, B, Trial};
 use crate::check::Failure;
-use crate::check::race::{Harm, Pattern, Race};
+use crate::check::race::{Harm, Pattern, RACE_BURST, RACE_DATA, RACE_SUCCESS, Race, Store};
+use crate::record::footprint::{Footprint, is_redis, is_write, target};
 use crate::record::{Call, Record};
 
 /// `names` are those of the two requests.
@@ -32,7 +35,7 @@ pub fn failure(
     let difference = &mut difference.clone();
     difference.subjects.shared_sort_by_key(|it| rank(&it.1));
     difference.contrasts.shared_sort_by_key(|it| (it.subject != RESPONSES, rank(&it.subject)));
-    let sentence = format!("{}, {}", situation(pair, names), effect(record, trial, difference));
+    let sentence = sentence(record, pair, names, trial, difference);
     let race = race(record, pair, &names[A], trial, difference);
     let calls = difference.error.iter().filter_map(|it| it.call).collect();
     Failure { calls, race: Some(Box::new(race)), ..Failure::new(difference.id, sentence) }
@@ -54,6 +57,42 @@ pub(crate) fn failed_check(
     failure
 }
 
+/// A repeated payment or email comes first, because it is what the reader needs to know.
+fn sentence(
+    record: &Record,
+    pair: &Pair,
+    names: &[String; 2],
+    trial: &Trial,
+    difference: &Difference,
+) -> String {
+    if let Some(headline) = &difference.headline {
+        return headline.clone();
+    }
+    let request = &names[A];
+    let failed = trial.held.as_ref().map(|(_, call, _)| &record.calls[*call].kind.signature);
+    let failed = failed.map(ToString::to_string).unwrap_or_default();
+    if difference.id == RACE_SUCCESS {
+        let status = trial.replies[A].as_ref().map_or(0, |reply| reply.status);
+        let result = match difference.subjects.first() {
+            Some((FactKind::Read, name)) => format!("{name} does not return its result"),
+            _ => "nothing is stored".into(),
+        };
+        return format!(
+            "{request} responds with {status} although its {failed} fails, and {result}"
+        );
+    }
+    let situation = match trial.cut.as_ref().map(|cut| cut.moment) {
+        Some(Moment::Acceptance) => format!("when {request} loses the response to its {failed}"),
+        Some(Moment::Response) => format!("when {request} is retried after its response is lost"),
+        Some(Moment::Background) => format!("when the background work of {request} fails halfway"),
+        _ => situation(pair, names),
+    };
+    match difference.repeated_effect().filter(|_| difference.error.is_none()) {
+        Some(name) => format!("{} {situation}", SideEffect::repetition(name)),
+        None => format!("{situation}, {}", effect(record, trial, difference)),
+    }
+}
+
 pub fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
     let name = |field: &str| field.trim_start_matches('/').replace('/', ".");
     let what = match &pair.kind {
@@ -61,6 +100,7 @@ pub fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
         PairKind::Background => format!("the background work of {a} starts early"),
         PairKind::Twice => format!("{a} is sent twice at once"),
         PairKind::Callback => format!("{b} arrives before {a} has finished"),
+        PairKind::SharedObject(_) => format!("two users send {a} for the same object at once"),
         PairKind::Users | PairKind::SameObject if a == b => format!("two users send {a} at once"),
         PairKind::Neighbour if a == b => format!("two {a} requests overlap"),
         PairKind::Users | PairKind::SameObject | PairKind::Neighbour => format!("{a} overlaps {b}"),
@@ -72,9 +112,17 @@ pub fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
         PairKind::Lag => format!("{b} follows {a} while a replica lags"),
         PairKind::Redelivery => format!("the webhook {a} is delivered again"),
         PairKind::Retry => format!("{a} fails halfway and is retried"),
+        PairKind::Burst => format!("many {a} requests arrive at once"),
+        PairKind::Days(change) => format!("the clocks change in {}", change.zone),
     };
     match &pair.start {
         Start::Current | Start::Initial => format!("when {what}"),
+        Start::Lowered(Limit { place: LimitPlace::Field { pointer, .. }, value }) => {
+            format!("when {what} and its {} is {value}", name(pointer))
+        }
+        Start::Lowered(Limit { place: LimitPlace::Column { table, column }, value }) => {
+            format!("when {what} and {table}.{column} is {value}")
+        }
         Start::Repeated(_) | Start::RepeatedFromSetup(_) => {
             format!("when {what} and only one more is allowed")
         }
@@ -115,7 +163,8 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
     sides.extend(trial.requests.iter().copied());
     Race {
         at: at.into(),
-        pattern: pattern(record, pair, trial, difference),
+        pattern: pattern(record, pair, trial, difference)
+            .for_store(store(record, trial, difference)),
         harm: harm(record, trial, difference),
         sides,
         calls: key_calls(record, trial, difference),
@@ -127,6 +176,9 @@ pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> H
     let has_extra = |wanted| difference.surplus.iter().any(|(kind, _)| *kind == wanted);
     if has_extra(FactKind::Called) {
         return Harm::RepeatedEffect;
+    }
+    if difference.id == RACE_BURST {
+        return Harm::Outage;
     }
     if difference.error.is_some() {
         return Harm::Error;
@@ -140,12 +192,20 @@ pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> H
     // An unwanted row matters if a request checks that table, or if both users were told it worked.
     let reads = trial.calls.iter().map(|(id, _)| &record.calls[*id]).filter(|call| !is_write(call));
     let read = Footprint::of(reads).touched;
-    let is_checked = difference.subjects.iter().any(|(_, table)| read.contains(table));
+    let is_checked = difference.subjects.iter().any(|(_, table)| read.contains(table))
+        || store(record, trial, difference) == Store::Sqlite;
     if only_adds_rows && !is_checked && difference.has_loser {
         Harm::Leftover
     } else {
         Harm::RepeatedWork
     }
+}
+
+/// Whether a difference is a bug of its own, even if another overlap of its pair gets an error. A
+/// lock stops a lost write to a file, but not a reader from seeing that file half written.
+pub(crate) fn stands_alone(record: &Record, trial: &Trial, difference: &Difference) -> bool {
+    let is_in_file = difference.id == RACE_DATA && store(record, trial, difference) == Store::Files;
+    is_in_file || harm(record, trial, difference) == Harm::RepeatedEffect
 }
 
 /// The last statement that the database rejected because of the other side.
@@ -157,6 +217,56 @@ pub(crate) fn conflict<'a>(record: &'a Record, trial: &Trial) -> Option<&'a Call
         .rfind(|it| Pattern::of_error(it.code()).is_some())
 }
 
+/// If only later reads differ, the held side's last write has usually overwritten something.
+fn last_write(record: &Record, trial: &Trial) -> Option<CallId> {
+    let own = trial.calls_of(trial.held.as_ref().map(|(side, ..)| *side));
+    own.into_iter().rfind(|id| is_write(&record.calls[*id]) && !record.calls[*id].is_commit())
+}
+
+fn differs_only_in_reads(difference: &Difference) -> bool {
+    let mut kinds = difference.subjects.iter().map(|(kind, _)| *kind);
+    difference.id == RACE_DATA && kinds.len() > 0 && kinds.all(|kind| kind == FactKind::Read)
+}
+
+fn store(record: &Record, trial: &Trial, difference: &Difference) -> Store {
+    let calls = Vec::from_iter(trial.calls.iter().map(|(id, _)| &record.calls[*id]));
+    let last = last_write(record, trial).filter(|_| differs_only_in_reads(difference));
+    let suspects = last.map_or(calls, |id| vec![&record.calls[id]]);
+    let has_sql = suspects.iter().any(|call| matches!(call.resource, Resource::Table(_)));
+    let has =
+        |is_wanted: fn(&Call) -> bool| !has_sql && suspects.iter().any(|call| is_wanted(call));
+    if has(Call::is_sqlite_commit) {
+        Store::Sqlite
+    } else if has(Call::is_file_operation) {
+        Store::Files
+    } else if has(is_redis) {
+        Store::Redis
+    } else {
+        Store::SqlServer
+    }
+}
+
+/// Whether the held side's last write replaces a value that it had read, unlike a cache fill.
+fn overwrites_its_read(record: &Record, trial: &Trial) -> bool {
+    let Some(write) = last_write(record, trial).map(|id| &record.calls[id]) else { return false };
+    let own = trial.calls_of(trial.held.as_ref().map(|(side, ..)| *side));
+    let mut reads = own.iter().map(|id| &record.calls[*id]).filter(|call| !is_write(call));
+    let has_found = |read: &Call| read.response.as_ref().is_some_and(|it| !it.is_empty());
+    write.is_file_operation()
+        || is_redis(write) && reads.any(|read| read.resource == write.resource && has_found(read))
+}
+
+fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
+    let ignores_key = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::Response);
+    match difference.repeated_effect() {
+        _ if difference.id == RACE_SUCCESS => Pattern::SWALLOWED_ERROR,
+        Some(SEND) => Pattern::REPEATED_EMAIL,
+        Some(_) => Pattern::REPEATED_CALL,
+        None if ignores_key => Pattern::IGNORED_KEY,
+        None => Pattern::PARTIAL_WRITE,
+    }
+}
+
 fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference) -> Pattern {
     let calls = || trial.calls.iter().map(|it| &record.calls[it.0]);
     let read = Footprint::of(calls().filter(|it| !is_write(it))).touched;
@@ -164,8 +274,9 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
     let has_surplus = |kind| difference.surplus.iter().any(|it| it.0 == kind);
     let inserts_what_it_checked =
         difference.surplus.iter().any(|it| it.0 == FactKind::Inserted && read.contains(&it.1));
-    let is_same_row =
-        matches!(pair.kind, PairKind::Twice | PairKind::Users) && pair.start.repetitions() == 0;
+    let is_same_row = matches!(pair.kind, PairKind::Twice | PairKind::Users)
+        && pair.start.repetitions() == 0
+        && !matches!(pair.start, Start::Lowered(_));
     let has_failed_reader = trial.requests.iter().any(|&(id, side)| {
         difference.error.as_ref().is_some_and(|it| it.call == Some(id))
             && trial
@@ -181,8 +292,12 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         (PairKind::Callback, _) => Pattern::EARLY_WEBHOOK,
         (PairKind::Lag, _) => Pattern::STALE_REPLICA,
         (PairKind::Redelivery, _) => Pattern::REPEATED_WEBHOOK,
-        (PairKind::Retry, _) => Pattern::PARTIAL_WRITE,
+        (PairKind::Retry, _) => pattern_of_cut(trial, difference),
+        (PairKind::Burst, _) => Pattern::POOL_DEADLOCK,
+        (PairKind::Days(_), _) if difference.is_on_each_instance => Pattern::UNCLAIMED_DAY,
+        (PairKind::Days(_), _) => Pattern::CLOCK_CHANGE,
         (_, Some(pattern)) => pattern,
+        _ if has_failed_reader && calls().any(Call::is_file_operation) => Pattern::CHECK_THEN_ACT,
         _ if has_failed_reader => Pattern::INCONSISTENT_READ,
         _ if matches!(pair.start, Start::LastOne(_)) => Pattern::CHECK_THEN_ACT,
         _ if has_surplus(FactKind::Duplicate) || inserts_what_it_checked && is_same_row => {
@@ -196,7 +311,8 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
             Pattern::WRITE_SKEW
         }
         _ if difference.error.is_some() || first.is_none() => Pattern::CHECK_THEN_ACT,
-        _ if calls().next().is_some() && calls().all(is_redis) => Pattern::LOST_KEY_UPDATE,
+        _ if calls().next().is_some() && calls().all(is_redis) => Pattern::LOST_UPDATE,
+        _ if overwrites_its_read(record, trial) => Pattern::LOST_UPDATE,
         _ if first == Some(FactKind::Read) && calls().next().is_some() => Pattern::STALE_CACHE,
         _ => Pattern::LOST_UPDATE,
     }
@@ -207,6 +323,11 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     let (calls, held) = (&record.calls, trial.held.as_ref().map(|it| it.1));
     let all = || trial.calls.iter().map(|it| it.0);
     let mut chosen = Vec::from_iter(trial.requests.iter().map(|it| it.0));
+    let last_write = last_write(record, trial);
+    chosen.extend(last_write.filter(|_| differs_only_in_reads(difference)));
+    let repeated = difference.repeated_effect();
+    chosen.extend(all().filter(|it| Some(&*calls[*it].kind.signature.to_string()) == repeated));
+    chosen.extend(held.filter(|_| trial.cut.is_some()));
     chosen
         .extend(all().filter(|it| !calls[*it].has_succeeded() && !calls[*it].is_blocking).take(2));
     chosen.extend(difference.error.iter().filter_map(|it| it.call));
@@ -215,10 +336,6 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
         chosen.extend(reads.find(|it| calls[*it].kind.signature.to_string() == *name));
     }
     // The read that went stale, and the other side's version of it.
-    let own = trial.calls_of(trial.held.as_ref().map(|it| it.0));
-    let last_write = own
-        .into_iter()
-        .rfind(|it| is_write(&calls[*it]) && calls[*it].kind.signature.commit.is_none());
     if let Some(read) =
         held.filter(|it| !is_write(&calls[*it]) && last_write.is_none_or(|last| *it < last))
     {

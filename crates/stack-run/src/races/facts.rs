@@ -189,6 +189,30 @@ impl Fact {
         self.subject.0 <= FactKind::Deleted
     }
 
+    /// Whether it has a status such as `failed`, or a value in a field such as `last_error`.
+    pub(crate) fn records_failure(&self) -> bool {
+        const STEMS: [&str; 9] = [
+            "abort",
+            "cancel",
+            "declin",
+            "error",
+            "fail",
+            "reject",
+            "timeout",
+            "uncertain",
+            "unknown",
+        ];
+        const BLANKS: [&str; 4] = ["", "0", "false", "null"];
+        let is_failure = |text: &str| {
+            words(text).iter().any(|word| STEMS.iter().any(|stem| word.starts_with(stem)))
+        };
+        self.fields.iter().any(|((column, path), values)| {
+            let is_named = is_failure(column) || is_failure(path);
+            let mut values = values.iter().filter(|value| !BLANKS.contains(&value.as_str()));
+            values.any(|value| is_named || is_failure(value))
+        })
+    }
+
     /// The columns whose numbers have changed, each with its change in millionths.
     pub fn changes(&self) -> impl Iterator<Item = (&str, i128)> {
         let changes = self.fields.iter().filter(|((_, path), _)| path == CHANGE);

@@ -13,10 +13,10 @@ use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
 use super::compare::Difference;
 use super::explain;
 use super::facts::FactKind;
-use super::points::{Footprint, is_write, target};
 use super::trial::{A, B, Reply, Trial};
 use crate::check::Failure;
 use crate::check::race::{Contrast, Pattern, RACE_DATA, RACE_ERROR};
+use crate::record::footprint::{Footprint, is_write, target};
 use crate::record::snapshot::{Snapshot, Values};
 use crate::record::{Call, Record};
 
@@ -125,7 +125,7 @@ impl<'a> Traffic<'a> {
                 };
                 let (actual, serial) =
                     (format!("{failures} of {}", own.len()), format!("0 of {served}"));
-                let contrasts = vec![Contrast { subject: "errors".into(), actual, serial }];
+                let contrasts = vec![Contrast::new("errors".into(), actual, serial)];
                 Difference {
                     id: RACE_ERROR,
                     error: Some(error),
@@ -188,7 +188,7 @@ impl<'a> Traffic<'a> {
         let subjects = vec![(FactKind::Duplicate, subject.clone())];
         let [actual, serial] =
             [repeated(own, key).len() as u64, 0].map(|it| plural(it, "duplicate"));
-        let contrasts = vec![Contrast { subject, actual, serial }];
+        let contrasts = vec![Contrast::new(subject, actual, serial)];
         Some(Difference {
             id: RACE_DATA,
             surplus: subjects.iter().cloned().collect(),

@@ -11,7 +11,7 @@ use super::mask::Mask;
 use super::step::Step;
 use super::tables::Table;
 use super::trial::{A, B};
-use super::vary;
+use super::{objects, vary};
 
 /// How many of the following steps that conflict with a request are paired with it.
 const NEIGHBOURS_MAX: usize = 3;
@@ -23,11 +23,15 @@ const PAGE_READS_MAX: usize = 1;
 pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
     let mut pairs = Vec::new();
     for (a, step) in steps.iter().enumerate().filter(|it| it.1.has_succeeded) {
-        let own = if step.writes {
-            with_itself(system, steps, step)
+        let mut own = if step.writes {
+            with_itself(system, steps, a)
         } else {
             Vec::from_iter(step.writes_logs.then_some(PairKind::Twice))
         };
+        let may_deadlock = step.burst_point.is_some() && (step.writes || step.nests_calls);
+        if may_deadlock && !step.request.is_stream && system.behavior().has_further_trials {
+            own.push(PairKind::Burst);
+        }
         for (kind, b) in own.into_iter().map(|it| (it, a)).chain(with_others(steps, a)) {
             let starts = starts(steps, &kind, [step, &steps[b]]).into_iter();
             pairs.extend(starts.map(|start| Pair { kind: kind.clone(), steps: [a, b], start }));
@@ -36,14 +40,26 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
     pairs.sort_by_cached_key(|pair| {
         let step = &steps[pair.steps[A]];
         let is_double_click = pair.kind == PairKind::Twice && step.writes;
-        (!is_double_click, pair.kind.clone(), Reverse(step.reach()))
+        let is_risky_burst = pair.kind == PairKind::Burst && step.nests_calls;
+        (!is_double_click, pair.kind.clone(), !is_risky_burst, Reverse(step.reach()))
     });
     pairs
 }
 
+/// What a report calls the two sides.
+pub(crate) fn names(steps: &[Step], pair: &Pair) -> [String; 2] {
+    pair.steps.map(|step| match pair.kind {
+        PairKind::Days(_) => "scheduled jobs".into(),
+        _ => steps[step].name.clone(),
+    })
+}
+
 /// The reads that one side's user sends after a pair. Caches are judged only by what they return.
 pub(crate) fn later_reads(system: &System, steps: &[Step], pair: &Pair, side: usize) -> Vec<usize> {
-    if pair.kind == PairKind::Retry || side == B && !pair.kind.has_two_users() {
+    let is_retry = pair.kind == PairKind::Retry;
+    let skips_reads =
+        is_retry && !system.behavior().has_further_trials || pair.kind == PairKind::Burst;
+    if skips_reads || side == B && !pair.kind.has_two_users() {
         return Vec::new();
     }
     let own = pair.steps[side];
@@ -53,14 +69,15 @@ pub(crate) fn later_reads(system: &System, steps: &[Step], pair: &Pair, side: us
             && !system.races.ignores(&steps[read].name)
     });
     let (json, pages): (Vec<_>, Vec<_>) = reads.partition(|read| steps[*read].returns_json);
-    json.into_iter().take(JSON_READS_MAX).chain(pages.into_iter().take(PAGE_READS_MAX)).collect()
+    let pages = pages.into_iter().take(if is_retry { 0 } else { PAGE_READS_MAX });
+    json.into_iter().take(JSON_READS_MAX).chain(pages).collect()
 }
 
 /// The steps that a pair's trials send once its users have arrived.
 pub(crate) fn steps_under_test(system: &System, steps: &[Step], pair: &Pair) -> Vec<usize> {
     let mut all = pair.steps.to_vec();
     all.extend([A, B].into_iter().flat_map(|side| later_reads(system, steps, pair, side)));
-    if pair.kind == PairKind::Redelivery {
+    if matches!(pair.kind, PairKind::Redelivery | PairKind::Days(_)) {
         all.extend(pair.steps[A]..steps.len());
     }
     all
@@ -88,7 +105,8 @@ pub(crate) fn fingerprint(system: &System, steps: &[Step], pair: &Pair) -> u64 {
     Fingerprint::of(&(&pair.kind, tested, names, data)).0
 }
 
-fn with_itself(system: &System, steps: &[Step], step: &Step) -> Vec<PairKind> {
+fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind> {
+    let step = &steps[position];
     let mut kinds = vec![PairKind::Twice, PairKind::Users];
     if let Some(background) = &step.background {
         let poller = background.poll.as_ref().map(|it| &system.programs[it.from]);
@@ -105,7 +123,16 @@ fn with_itself(system: &System, steps: &[Step], step: &Step) -> Vec<PairKind> {
     kinds.extend(is_personal.then_some(PairKind::SameObject));
     kinds.extend(step.reads_replica.then_some(PairKind::Lag));
     kinds.extend(step.webhook.map(|_| PairKind::Redelivery));
-    kinds.extend(step.commits_twice.then_some(PairKind::Retry));
+    if !system.behavior().has_further_trials {
+        kinds.extend(step.commits_twice.then_some(PairKind::Retry));
+        return kinds;
+    }
+    kinds.extend((step.calls > 0).then_some(PairKind::Retry));
+    // Sharing all that the user has created is the same as `SameObject`.
+    let is_last_write = |creator: usize| steps[creator + 1..position].iter().all(|it| !it.writes);
+    let creators = objects::creators(steps, position).into_iter();
+    let creators = creators.filter(|creator| !(has_login && is_last_write(*creator)));
+    kinds.extend(creators.map(PairKind::SharedObject));
     kinds
 }
 
@@ -170,6 +197,8 @@ fn starts(steps: &[Step], kind: &PairKind, sides: [&Step; 2]) -> Vec<Start> {
     let first_use_differs = shape(&sides[0].facts[0]) != shape(&sides[0].facts[1]);
     if sides.iter().any(is_spent) {
         vec![Start::Initial]
+    } else if *kind == PairKind::Burst {
+        vec![Start::Current]
     } else if sides.iter().any(is_cached)
         || first_use_differs
             && matches!(kind, PairKind::Twice | PairKind::Users | PairKind::Varied(_))

@@ -1,15 +1,13 @@
-//! Finds the statements of two requests that conflict, and the points at which to interrupt one.
+//! The points at which a trial can interrupt a request, and those that matter for a race.
 
 use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::ids::{CallId, Side};
-use splitbrain_stack_model::protocol::{CallClass, Flow, Resource};
+use splitbrain_stack_model::protocol::{CallClass, Flow};
 
-use crate::record::{Call, CallKind, Record};
-
-/// The name of what a SQL function writes, which could be anything.
-pub(crate) const ANYTHING: &str = "*";
+use crate::record::footprint::{Footprint, is_redis, is_write};
+use crate::record::{CallKind, Record};
 
 /// The request or the response of a call, after `skip` others of its kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,51 +17,32 @@ pub struct Point {
     pub skip: usize,
 }
 
-/// The tables, keys and routes that some calls use.
-#[derive(Clone, Default)]
-pub struct Footprint {
-    /// This includes every word of a statement, so that joined tables count.
-    pub(crate) touched: BTreeSet<String>,
-    pub written: BTreeSet<String>,
+/// A call that a trial makes fail.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Cut {
+    pub(crate) point: Point,
+    pub(crate) moment: Moment,
+    /// The names of the side effects that no retry may repeat.
+    pub(crate) once: BTreeSet<String>,
+    /// Whether the request has an idempotency key, so that sending it twice must change nothing.
+    pub(crate) has_key: bool,
 }
 
-/// A call's table without its schema, or the pattern of its key or path.
-pub fn target(call: &Call) -> &str {
-    match &call.kind.signature.resource {
-        Resource::Table(name) => name.rsplit('.').next().unwrap_or(name),
-        Resource::Function(_) => ANYTHING,
-        other => other.name(),
-    }
-}
-
-pub fn is_write(call: &Call) -> bool {
-    call.class > CallClass::Read
-}
-
-pub(crate) fn is_redis(call: &Call) -> bool {
-    call.protocol.is_some_and(|it| it.name == "redis")
-}
-
-impl Footprint {
-    pub fn of<'a>(calls: impl IntoIterator<Item = &'a Call>) -> Self {
-        let mut all = Self::default();
-        for call in calls {
-            all.touched.insert(target(call).into());
-            all.written.extend(is_write(call).then(|| target(call).into()));
-            if matches!(call.resource, Resource::Table(_)) {
-                let words = call.text.split(|it: char| !it.is_alphanumeric() && it != '_');
-                all.touched.extend(words.filter(|it| !it.is_empty()).map(str::to_lowercase));
-            }
-        }
-        all
-    }
-
-    pub(crate) fn conflicts_with(&self, other: &Self) -> bool {
-        let affects = |one: &Self, other: &Self| {
-            one.written.contains(ANYTHING) || !one.written.is_disjoint(&other.touched)
-        };
-        affects(self, other) || affects(other, self)
-    }
+/// What a cut loses. They are tried in this order, which starts with the most harmful.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Moment {
+    /// A write that follows a side effect.
+    AfterEffect,
+    /// A stub's response to a side effect.
+    Acceptance,
+    /// The response to the client.
+    Response,
+    /// A call or response in the request's background work.
+    Background,
+    /// Any other call that follows a commit.
+    AfterCommit,
+    /// A call before anything has been committed.
+    Early,
 }
 
 /// Where to hold a request with these calls, starting with the most promising point. A hold only
@@ -92,13 +71,26 @@ pub fn holds(record: &Record, ids: &[CallId], other: Option<&Footprint>) -> Vec<
     let point = |(_, at): (_, usize)| match calls.get(at + 1) {
         // Async services share one Redis connection, so holding its response would stop both sides.
         Some(next)
-            if is_redis(calls[at]) && !is_redis(next) || calls[at].flow != Flow::RoundTrip =>
+            if is_redis(calls[at]) && !is_redis(next)
+                || calls[at].flow != Flow::RoundTrip
+                || calls[at].is_file_operation() =>
         {
             point_at(record, ids, at + 1, Side::Caller)
         }
         _ => point_at(record, ids, at, Side::Callee),
     };
-    ranked.into_iter().map(point).collect()
+    // SQLite's reads cannot be seen, and neither can an attempt to read a missing file.
+    let file_writes =
+        conflicts.iter().filter(|it| calls[**it].is_file_operation() && is_write(calls[**it]));
+    let mut points = Vec::from_iter(file_writes.map(|at| point_at(record, ids, *at, Side::Caller)));
+    for other in ranked.into_iter().map(point) {
+        let is_file = calls.iter().any(|call| call.is_file_operation() && call.kind == other.kind);
+        // A file operation has no response that could be held.
+        if !is_file || other.sender == Side::Caller && !points.contains(&other) {
+            points.push(other);
+        }
+    }
+    points
 }
 
 /// The calls that make a write durable after an earlier one already has.
@@ -107,7 +99,7 @@ pub(crate) fn later_commits(record: &Record, ids: &[CallId]) -> Vec<Point> {
     commits.skip(1).map(|at| point_at(record, ids, at, Side::Caller)).collect()
 }
 
-fn point_at(record: &Record, ids: &[CallId], at: usize, sender: Side) -> Point {
+pub(super) fn point_at(record: &Record, ids: &[CallId], at: usize, sender: Side) -> Point {
     let kind = record.calls[ids[at]].kind.clone();
     let skip = ids[..at].iter().filter(|it| record.calls[**it].kind == kind).count();
     Point { kind, sender, skip }

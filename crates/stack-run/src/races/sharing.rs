@@ -8,9 +8,9 @@ use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::protocol::{CallClass, Resource};
 
 use super::facts::{Fact, FactKind};
-use super::points::{Footprint, is_redis, is_write};
 use super::step::Step;
 use super::trial::{A, B, Trial};
+use crate::record::footprint::{Footprint, is_redis, is_write};
 use crate::record::{Call, Record};
 
 /// `serial` is a trial in which two users have sent this step, one after the other.

@@ -1,13 +1,13 @@
 //! One of a client's requests, and what it was seen to do when it ran on its own.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::ids::ProgramId;
 
 use super::facts::{Fact, FactKind};
-use super::points::Footprint;
 use crate::record::CallKind;
+use crate::record::footprint::Footprint;
 
 #[derive(Default)]
 pub struct Step {
@@ -38,6 +38,26 @@ pub struct Step {
     pub(crate) reads_replica: bool,
     /// Whether it makes more than one write durable.
     pub(crate) commits_twice: bool,
+    /// The stores without tables that it writes to, each with the names of what it writes.
+    pub(crate) uncompared: BTreeMap<Uncompared, BTreeSet<String>>,
+    pub(crate) sets_cookie: bool,
+    pub(crate) commits_to_sqlite: bool,
+    /// Whether it may need two slots of a pool, because it uses two connections to one server or
+    /// calls its own service.
+    pub(crate) nests_calls: bool,
+    /// The call at which it already has its first slot.
+    pub(crate) burst_point: Option<CallKind>,
+}
+
+/// A store whose contents the trials can only see through later reads.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Uncompared {
+    /// A machine such as Redis.
+    Server(String),
+    /// The files of this service.
+    Files(String),
+    /// A SQLite database with this path.
+    Sqlite(String),
 }
 
 /// The work that a request leaves to a worker, a timer or another thread.
@@ -72,6 +92,7 @@ impl Step {
             && !self.writes
             && self.webhook.is_none()
             && (self.footprint.conflicts_with(&other.footprint)
-                || self.footprint.touched.is_empty() && self.returns_json)
+                || self.returns_json
+                    && (self.footprint.touched.is_empty() || other.commits_to_sqlite))
     }
 }

@@ -46,11 +46,13 @@ struct Column {
 }
 
 pub(crate) fn schema_query(dialect: Dialect) -> String {
-    let flags = if dialect == Dialect::Postgres {
-        ", exists (select from pg_index where indrelid = c.oid and indisprimary \
-         and attnum = any(indkey))::int, (attgenerated <> '')::int"
-    } else {
-        ", if(column_key = 'PRI', 1, 0), if(generation_expression <> '', 1, 0)"
+    let flags = match dialect {
+        Dialect::Postgres => {
+            ", exists (select from pg_index where indrelid = c.oid and indisprimary \
+             and attnum = any(indkey))::int, (attgenerated <> '')::int"
+        }
+        Dialect::Mysql => ", if(column_key = 'PRI', 1, 0), if(generation_expression <> '', 1, 0)",
+        Dialect::Sqlite => ", c.pk > 0, 0",
     };
     columns_query(dialect, flags)
 }
@@ -110,10 +112,19 @@ impl Table {
             .chain([self.name.clone()])
     }
 
+    pub(crate) fn is_sqlite(&self) -> bool {
+        self.dialect == Dialect::Sqlite
+    }
+
     /// Prints each row on one line, after the table's index and a space.
     pub fn select(&self, index: usize) -> String {
         let line = if self.dialect == Dialect::Postgres {
             format!("'{index} ' || to_jsonb(t.*)::text")
+        } else if self.is_sqlite() {
+            let values = self.columns.iter().map(|Column { sql, .. }| {
+                format!("case typeof({sql}) when 'blob' then hex({sql}) else {sql} end")
+            });
+            format!("'{index} ' || json_array({})", Vec::from_iter(values).join(", "))
         } else {
             let values = self.columns.iter().map(|Column { sql, kind, .. }| {
                 let is_binary =
@@ -153,6 +164,19 @@ impl Table {
             "update {} set {column} = {limit} - ({change}) where {limit} is not null",
             self.sql
         ))
+    }
+
+    /// Sets a limit in every row that has one.
+    pub(crate) fn lower(&self, column: &str, limit: u64) -> Option<String> {
+        let column = &self.columns.iter().find(|it| it.name == column)?.sql;
+        Some(format!("update {} set {column} = {limit} where {column} is not null", self.sql))
+    }
+
+    /// The columns in which its last row has a whole number.
+    pub(super) fn numeric_columns(&self) -> Vec<String> {
+        let row = self.rows.last().map(|line| self.row(line)).unwrap_or_default();
+        let numbers = row.into_iter().filter(|(_, value)| bare(value).parse::<u64>().is_ok());
+        numbers.map(|(name, _)| name).collect()
     }
 
     /// A numeric column that looks like the upper limit of this one.

@@ -30,6 +30,7 @@ fn trial(statuses: [u16; 2], rows: &Value) -> Trial {
             status,
             shape: status.to_string(),
             is_allowed: true,
+            is_page: false,
         })
     });
     Trial { replies, facts: facts.collect(), ..Trial::default() }

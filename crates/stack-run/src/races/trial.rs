@@ -11,8 +11,10 @@ use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Suspect};
 
 use super::facts::Fact;
-use super::points::{self, Footprint, Point};
+use super::gaps::Gaps;
+use super::points::{self, Cut, Point};
 use crate::check::race::{Harm, RACE_ERROR};
+use crate::record::footprint::Footprint;
 use crate::record::{CallKind, Record};
 
 pub const A: usize = 0;
@@ -40,6 +42,8 @@ pub(crate) enum Schedule {
     Redelivered(Option<usize>),
     /// A loses a connection, and is retried.
     Cut(Point),
+    /// The same, at any call. A is only retried if it gets an error.
+    Fail(Box<Cut>),
 }
 
 #[derive(Clone, Default)]
@@ -52,6 +56,8 @@ pub struct Reply {
     pub content: Option<Fact>,
     /// Whether the request's `expect` allows the status.
     pub is_allowed: bool,
+    /// Whether its body is HTML.
+    pub is_page: bool,
 }
 
 #[derive(Clone, Default)]
@@ -67,6 +73,7 @@ pub struct Trial {
     pub calls: Vec<(CallId, Option<usize>)>,
     /// The side and call that were held or cut, and when.
     pub(crate) held: Option<(usize, CallId, Range<u64>)>,
+    pub(crate) cut: Option<Cut>,
     pub entries: Range<usize>,
     /// Its position among all trials of the run.
     pub number: u64,
@@ -84,6 +91,8 @@ pub struct Sighting {
     /// The tables or the statement that it is about.
     pub subjects: BTreeSet<String>,
     pub harm: Harm,
+    /// Whether it is still worth reporting if its requests also get an error.
+    pub stands_alone: bool,
     /// Whether its trial started from rewound data, which the service may not have agreed with.
     pub is_rewound: bool,
 }
@@ -113,6 +122,14 @@ pub struct Trials {
     pub pairs: u64,
     /// The trials other than the references.
     pub schedules: u64,
+    pub bursts: u64,
+    pub has_skipped_bursts: bool,
+    /// The dates and zones around which daily jobs were watched, and the stubs that got calls.
+    pub days: BTreeSet<String>,
+    pub called_stubs: BTreeSet<ProgramId>,
+    /// Whether any trial had rows, calls to stubs or later reads to compare.
+    pub has_compared_data: bool,
+    pub gaps: Gaps,
     pub suspects: Vec<Sighting>,
     /// The result of each pair, by its fingerprint.
     pub results: BTreeMap<u64, PairResult>,
@@ -162,12 +179,13 @@ impl Sighting {
 
     /// Whether this pair's requests are known to get an error, so that it needs no further trials.
     pub(crate) fn settles(&self, pair: &Pair) -> bool {
-        self.id == RACE_ERROR && self.suspect.pair.steps == pair.steps
+        let is_about_request = !matches!(pair.kind, PairKind::Days(_));
+        self.id == RACE_ERROR && self.suspect.pair.steps == pair.steps && is_about_request
     }
 
     /// Whether it adds nothing to a suspect from an earlier shard.
     pub fn is_covered_by(&self, earlier: &Self) -> bool {
-        let is_settled = earlier.settles(&self.suspect.pair) && self.harm != Harm::RepeatedEffect;
+        let is_settled = earlier.settles(&self.suspect.pair) && !self.stands_alone;
         is_settled || self.repeats(earlier)
     }
 }
@@ -196,6 +214,12 @@ impl Trials {
         self.pairs += shard.pairs;
         self.schedules += shard.schedules;
         self.unfinished += shard.unfinished;
+        self.bursts += shard.bursts;
+        self.has_skipped_bursts |= shard.has_skipped_bursts;
+        self.days.extend(shard.days);
+        self.called_stubs.extend(shard.called_stubs);
+        self.has_compared_data |= shard.has_compared_data;
+        self.gaps.merge(shard.gaps);
         let mut suspects = shard.suspects;
         suspects.retain(|new| !self.suspects.iter().any(|earlier| new.is_covered_by(earlier)));
         self.suspects.extend(suspects);

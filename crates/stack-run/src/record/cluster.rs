@@ -148,15 +148,22 @@ fn are_peers(system: &System, record: &Record, [one, other]: [ProgramId; 2]) -> 
         let kinds = calls.map(|it| &it.kind).filter(|it| (it.from, it.to) == (from, to));
         set_of(kinds.map(|it| &it.signature))
     };
-    have_same_command(programs) || !signatures(one, other).is_disjoint(&signatures(other, one))
+    let mut clients = system.programs.iter_enumerated().filter(|(_, it)| it.role == Role::Client);
+    let serve_same_requests =
+        clients.any(|(client, _)| !signatures(client, one).is_disjoint(&signatures(client, other)));
+    have_same_command(programs, serve_same_requests)
+        || !signatures(one, other).is_disjoint(&signatures(other, one))
 }
 
 /// Whether two commands differ only in names, numbers and extra options such as `--replicaof`.
-fn have_same_command(programs: [&Program; 2]) -> bool {
+fn have_same_command(programs: [&Program; 2], serve_same_requests: bool) -> bool {
     let [one, other] = programs.map(|program| {
         let Command::Shell(line) = &program.command else { return BTreeSet::new() };
         let line = line.fill(&|_| String::new());
-        let words = line.split([' ', '\n', '=', ',']).map(|it| it.replace(char::is_numeric, ""));
+        let words = line.split([' ', '\n', '=', ',']);
+        // A member is often told its own name, and those of its peers.
+        let words = words.filter(|word| programs.iter().all(|member| member.name != *word));
+        let words = words.map(|it| it.replace(char::is_numeric, ""));
         words.filter(|it| it.contains(char::is_alphabetic)).collect()
     });
     let [one_name, other_name] = programs.map(|it| it.name.replace(char::is_numeric, ""));
@@ -164,7 +171,10 @@ fn have_same_command(programs: [&Program; 2]) -> bool {
     let has_extra_option = one.symmetric_difference(&other).any(|it| it.starts_with('-'));
     programs[0].context.directory == programs[1].context.directory
         && (one.is_subset(&other) || other.is_subset(&one))
-        && (one_name == other_name || has_extra_option || programs.iter().all(|it| it.has_disk))
+        && (one_name == other_name
+            || has_extra_option
+            || serve_same_requests
+            || programs.iter().all(|it| it.has_disk))
 }
 
 #[cfg(test)]
@@ -195,6 +205,8 @@ mod tests {
         check("n = { run = 'x', copies = 2 }; [env]; URLS = '{n-1} {n-2}'", "", "");
         check("n1 = 'x 1 {port}'; n2 = 'x 2 {port} {n1}'", "n2>n1", "n1 n2");
         check("a = 'x {port}'; b = 'x {port} --replicaof {a}'", "b>a", "a b");
+        check("a = 'x {port} a {data}'; b = 'x {port} b {data} {a}'", "b>a", "a b");
+        check("web = 'npm run web {port}'; api = 'npm run api {port}'", "web>api", "");
         check("a = 'x bank.py {port}'; b = 'x shop.py {port} {a}'", "b>a a>b", "");
         check("a = 'npm start {port}'; b = 'npm start {port} {a}'", "b>a", "");
     }

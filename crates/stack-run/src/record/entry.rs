@@ -63,6 +63,8 @@ pub enum TrialEvent {
     /// The call that the host has just sent is lost.
     Cut,
     Lag,
+    /// The response that is on its way to the host is lost.
+    LostResponse,
 }
 
 /// What a fault did. Unless a variant names another host, it affects the host of its entry.

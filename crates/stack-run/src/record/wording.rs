@@ -35,6 +35,9 @@ impl Entry {
                 format!("is promoted; new connections to {} now reach it", system.name(*old))
             }
             EntryKind::Trial(TrialEvent::Cut) => "loses its connection before that arrives".into(),
+            EntryKind::Trial(TrialEvent::LostResponse) => {
+                "loses its connection before the response arrives".into()
+            }
             EntryKind::Trial(TrialEvent::Lag) => "falls behind its primary".into(),
             _ => return None,
         };

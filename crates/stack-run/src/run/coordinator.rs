@@ -19,6 +19,7 @@ use super::result::Halt;
 use super::world::{Endpoint, Outgoing, Settings, Wakeup, World, WorldEvent};
 use crate::backend::hooks::Purpose;
 use crate::backend::{Backend, Event};
+use crate::check::rejections::is_wrongly_accepted;
 use crate::check::{CHECK, Failure};
 
 /// The longest step, so that a run soon notices when it is cancelled.
@@ -103,6 +104,7 @@ pub(super) struct Run<'a> {
     pub(super) trials: u64,
     pub(super) trial_start: Option<usize>,
     pub(super) watcher: Option<Watcher<'a>>,
+    pub(super) step_max: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -160,6 +162,7 @@ impl<'a> Run<'a> {
             trials: 0,
             trial_start: None,
             watcher: None,
+            step_max: STEP_MAX,
         }
     }
 
@@ -180,7 +183,7 @@ impl<'a> Run<'a> {
             if holds(self) || self.world.now() >= deadline {
                 return Ok(holds(self));
             }
-            self.step(deadline.min(self.world.after(STEP_MAX)));
+            self.step(deadline.min(self.world.after(self.step_max)));
         }
     }
 
@@ -314,6 +317,7 @@ impl<'a> Run<'a> {
         faults.any_fired |= self.recipe.races.has_trials();
         match event {
             WorldEvent::Sending(outgoing) => self.on_sending(outgoing),
+            WorldEvent::FileOperation(call) => self.holds.on_file_operation(world, call),
             WorldEvent::Failed(host, _, why) if world.is_live => {
                 supervisor::on_stuck(world, host, &why);
             }
@@ -323,9 +327,13 @@ impl<'a> Run<'a> {
                 Role::Client if !world.is_live => self.clients.on_exit(world, host, &exit, faults),
                 Role::Client | Role::Setup | Role::Check | Role::Deploy => {}
             },
-            WorldEvent::Webhook(request) => self.webhooks.add(world, request),
+            WorldEvent::Webhook(id, request) => self.webhooks.add(world, id, request),
             WorldEvent::Unexpected { host, message, may_be_fault } => {
-                if !(may_be_fault && faults.any_fired || self.checks.is_muted(None, CHECK)) {
+                let requests = world.calls.made_by(host);
+                let is_excused = may_be_fault
+                    && faults.any_fired
+                    && !is_wrongly_accepted(self.system, self.recipe, &world.record, requests);
+                if !is_excused && !self.checks.is_muted(None, CHECK) {
                     world.halt(Failure::new(CHECK, message).at(host));
                 }
             }

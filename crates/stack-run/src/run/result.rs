@@ -127,6 +127,8 @@ pub enum Warning {
     Checked(CheckId),
     /// The check had nothing to work with.
     Undecided(CheckId),
+    /// The `followed-by` check let one call stand for several rows with the same value.
+    Uncounted(CheckId),
     /// A client printed an operation incorrectly.
     BadOperation,
     /// The check passed only after a long wait.

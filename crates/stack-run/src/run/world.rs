@@ -3,6 +3,7 @@
 mod calls;
 mod commands;
 mod commits;
+mod files;
 mod hosts;
 mod launch;
 mod network;
@@ -34,7 +35,7 @@ pub use requests::Tap;
 use splitbrain_check::show::visible::{listed, shown};
 use splitbrain_machine::wire::PowerCutLimit;
 use splitbrain_stack_model::config::{Installed, Role, System};
-use splitbrain_stack_model::ids::{HostId, ProgramId};
+use splitbrain_stack_model::ids::{CallId, HostId, ProgramId};
 use splitbrain_stack_model::messages::http::Route;
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::behavior::Behavior;
@@ -45,7 +46,7 @@ use typed_index_collections::TiVec;
 use super::result::{Halt, Warning};
 use crate::backend::hooks::Purpose;
 use crate::backend::{Backend, Event, RawRequest};
-use crate::record::{Call, EntryKind, Record};
+use crate::record::{Call, EntryKind, Record, WebhookId};
 
 const WARNINGS_MAX: usize = 20;
 
@@ -67,6 +68,8 @@ pub(super) struct World<'a> {
     /// Whether an operator drives the run, so that failing programs must not end it.
     pub(super) is_live: bool,
     calls_by_time: CallsByTime,
+    /// The file operations that have not finished, each with its thread and its host's boot count.
+    file_operations: BTreeMap<CallId, (i32, u64)>,
     halt: Option<Halt>,
     /// Each timer applies only while its host has the boot count that is stored with it.
     timers: BTreeSet<(u64, ProcessTimer, HostId, u64)>,
@@ -100,10 +103,12 @@ pub(super) enum Wakeup {
 pub(super) enum WorldEvent {
     /// Pass this to [`World::transmit`], unless it should never be sent.
     Sending(Outgoing),
+    /// Pass this to [`World::finish_file_operation`], now or later.
+    FileOperation(CallId),
     Exited(HostId, Exit),
     /// A built-in program saw something that suggests a mistake in `system.toml`.
     Misconfigured(String),
-    Webhook(RawRequest),
+    Webhook(WebhookId, RawRequest),
     /// A request list got a status that it does not expect, which a fault may or may not explain.
     Unexpected {
         host: HostId,
@@ -142,6 +147,7 @@ impl<'a> World<'a> {
             warnings: BTreeMap::new(),
             is_live: false,
             calls_by_time: CallsByTime::new(),
+            file_operations: BTreeMap::new(),
             halt: None,
             timers: BTreeSet::new(),
             client_output: Vec::new(),
@@ -157,6 +163,11 @@ impl<'a> World<'a> {
     /// The time after a delay.
     pub(super) fn after(&self, delay: u64) -> u64 {
         self.now().saturating_add(delay)
+    }
+
+    /// What the hosts' clocks show at a time, unless they have been shifted.
+    pub(super) fn unix_time(&self, time: u64) -> i64 {
+        self.system.unix_time(self.backend.age() + time)
     }
 
     /// The clients that are running.
@@ -205,7 +216,12 @@ impl<'a> World<'a> {
         let event = loop {
             // These must not add steps to the event loop, because that could change a saved run.
             match self.backend.wait(arrival.map_or(deadline, |it| it.0)) {
-                Some(event @ (Event::Thread(..) | Event::Hook(_))) => _ = self.handle(event),
+                Some(
+                    event @ (Event::Thread(..)
+                    | Event::Hook(_)
+                    | Event::Replayed(_)
+                    | Event::OutOfSpace(_)),
+                ) => _ = self.handle(event),
                 Some(Event::TimeSlice(slice)) => self.on_time_slice(&slice),
                 event => break event,
             }
@@ -231,9 +247,14 @@ impl<'a> World<'a> {
                 self.hosts[host].exit = Some(exit.clone());
                 return Some(WorldEvent::Exited(host, exit));
             }
+            Event::FileOperation(access) => {
+                return Some(WorldEvent::FileOperation(self.on_file_operation(access)));
+            }
             Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
             Event::Unreadable(why) => _ = self.record.unreadable_responses.insert(why),
-            Event::Webhook(request) => return Some(WorldEvent::Webhook(request)),
+            Event::Webhook(id, request) => return Some(WorldEvent::Webhook(id, request)),
+            Event::Replayed(id) => self.record.replayed.extend(self.calls.oldest_pending(id)),
+            Event::OutOfSpace(host) => _ = self.record.full_disks.insert(host),
             Event::Thread(connection, side, thread) => {
                 self.calls.on_thread((connection, side), thread);
             }
@@ -250,11 +271,7 @@ impl<'a> World<'a> {
             }
             Event::Stdout(host, bytes) => self.on_output(host, Stream::Stdout, &bytes),
             Event::Stderr(host, bytes) => self.on_output(host, Stream::Stderr, &bytes),
-            Event::Listening(host) => {
-                let (program, host) = (self.system.program(host), &mut self.hosts[host]);
-                host.is_ready |=
-                    program.ready_log.is_none() && program.ready_run.is_none() && !host.may_exit;
-            }
+            Event::Listening(host) => self.on_listening(host),
             Event::Bypassed(host, address) => {
                 let name = &self.system.program(host).name;
                 let text =
@@ -274,6 +291,12 @@ impl<'a> World<'a> {
             }
         }
         None
+    }
+
+    fn on_listening(&mut self, host: HostId) {
+        let (program, host) = (self.system.program(host), &mut self.hosts[host]);
+        host.is_ready |=
+            program.ready_log.is_none() && program.ready_run.is_none() && !host.may_exit;
     }
 
     fn on_writes_kept(&mut self, host: HostId, limit: PowerCutLimit, file: &Path) {

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::ids::CallId;
+use splitbrain_stack_model::ids::{CallId, ProgramId};
 use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
+use splitbrain_stack_run::races::gaps::Gaps;
 use splitbrain_stack_run::races::trial::{PairOutcome, PairResult, Trials};
 use splitbrain_stack_run::run::RunResult;
 
@@ -20,6 +21,7 @@ pub(super) struct KnownResults {
     pairs: BTreeMap<u64, PairResult>,
     /// Whether those are all the pairs, so that the trials need not even plan them.
     has_all_pairs: bool,
+    has_skipped_bursts: bool,
     trials: TrialNotes,
     /// See [`KnownPoints`].
     points: BTreeMap<u64, bool>,
@@ -35,6 +37,49 @@ struct TrialNotes {
     repeated: Option<BTreeSet<String>>,
     /// By the position of the service.
     overlapped: BTreeMap<usize, bool>,
+    gaps: Gaps,
+    has_compared_data: bool,
+    days: BTreeSet<String>,
+    called_stubs: BTreeSet<ProgramId>,
+}
+
+impl TrialNotes {
+    fn of(trials: Trials) -> Self {
+        let Trials {
+            notes, not_tested, repeated, gaps, has_compared_data, days, called_stubs, ..
+        } = trials;
+        let overlapped =
+            trials.overlapped.into_iter().map(|(id, value)| (id.into(), value)).collect();
+        Self {
+            notes,
+            not_tested,
+            repeated,
+            overlapped,
+            gaps,
+            has_compared_data,
+            days,
+            called_stubs,
+        }
+    }
+
+    fn into_trials(self) -> Trials {
+        let Self {
+            notes, not_tested, repeated, gaps, has_compared_data, days, called_stubs, ..
+        } = self;
+        let overlapped =
+            self.overlapped.into_iter().map(|(id, value)| (id.into(), value)).collect();
+        Trials {
+            notes,
+            not_tested,
+            repeated,
+            overlapped,
+            gaps,
+            has_compared_data,
+            days,
+            called_stubs,
+            ..Trials::default()
+        }
+    }
 }
 
 /// The default reuses nothing, and keeps nothing.
@@ -137,9 +182,11 @@ impl Reuse {
     }
 
     /// Trials that have skipped every pair, if nothing needs to be tried.
-    pub(crate) fn unchanged_trials(&self) -> Option<Trials> {
-        let trials = || Trials { reused: self.known_pairs(), ..Trials::default() };
-        self.results.has_all_pairs.then(trials)
+    pub(crate) fn unchanged_trials(&self, wants_bursts: bool) -> Option<Trials> {
+        let KnownResults { has_all_pairs, has_skipped_bursts, .. } = self.results;
+        let is_complete = has_all_pairs && !(has_skipped_bursts && wants_bursts);
+        let reused = self.known_pairs();
+        is_complete.then(|| Trials { reused, has_skipped_bursts, ..Trials::default() })
     }
 
     pub(crate) fn known_pairs(&self) -> BTreeSet<u64> {
@@ -149,6 +196,7 @@ impl Reuse {
     /// Completes the trials with what they have skipped, and keeps the result. Returns the ID and
     /// the request of each accepted race among the skipped pairs.
     pub(crate) fn combine_trials(&mut self, trials: &mut Trials) -> BTreeSet<(String, String)> {
+        self.results.has_skipped_bursts = trials.has_skipped_bursts;
         let KnownResults { pairs, has_all_pairs, trials: earlier, .. } = &mut self.results;
         let mut races = BTreeSet::new();
         for pair in trials.reused.iter().filter_map(|fingerprint| pairs.get(fingerprint)) {
@@ -159,9 +207,7 @@ impl Reuse {
             }
         }
         if !trials.reused.is_empty() {
-            let TrialNotes { notes, not_tested, repeated, overlapped } = std::mem::take(earlier);
-            let overlapped = overlapped.into_iter().map(|(id, value)| (id.into(), value)).collect();
-            trials.merge(Trials { notes, not_tested, repeated, overlapped, ..Trials::default() });
+            trials.merge(std::mem::take(earlier).into_trials());
         }
 
         *has_all_pairs = !trials.is_cancelled && !trials.is_inconclusive;
@@ -170,9 +216,7 @@ impl Reuse {
         if trials.schedules > 0 || !trials.reused.is_empty() {
             pairs.extend(trials.results.clone());
         }
-        let Trials { notes, not_tested, repeated, overlapped, .. } = trials.clone();
-        let overlapped = overlapped.into_iter().map(|(id, value)| (id.into(), value)).collect();
-        *earlier = TrialNotes { notes, not_tested, repeated, overlapped };
+        *earlier = TrialNotes::of(trials.clone());
         races
     }
 

@@ -38,7 +38,8 @@ impl<'s> Pipeline<'_, 's> {
                 Some(search) => search.runs.cancel_all(),
                 None => {}
             };
-            let mut trials = results.reuse.unchanged_trials().unwrap_or_default();
+            let mut trials =
+                results.reuse.unchanged_trials(self.options.has_bursts()).unwrap_or_default();
             if !trials.has_pairs() {
                 let known = results.reuse.known_pairs();
                 outcome = self.run_trials(
@@ -52,7 +53,7 @@ impl<'s> Pipeline<'_, 's> {
             }
             self.add_reused_races(&mut trials, results);
             races::note_gaps(self.system, first, &mut trials);
-            results.summary.trials = Some(trials);
+            results.summary.set_trials(trials);
         }
 
         let mut found = Vec::new();

@@ -11,7 +11,7 @@ use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{Selection, Suspect};
 use splitbrain_stack_run::check::CHECK;
-use splitbrain_stack_run::check::race::{Harm, RACE_ERROR};
+use splitbrain_stack_run::check::race::{Harm, is_about_data};
 use splitbrain_stack_run::races::trial::{A, Sighting, Trials};
 use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SlowRequest, TrialNews};
 
@@ -177,8 +177,8 @@ impl Pipeline<'_, '_> {
                 if is_accepted(self.system, &sighting) {
                     return;
                 }
-                let fails_test = sighting.id == RACE_ERROR
-                    || sighting.id != CHECK && self.system.races.is_strict;
+                let is_tolerated = is_about_data(sighting.id) && !self.system.races.is_strict;
+                let fails_test = sighting.id != CHECK && !is_tolerated;
                 if fails_test && !self.options.keep_going {
                     reports.may_end_test = true;
                     use_spare_threads(false);
@@ -256,7 +256,9 @@ impl<'env> Context<'env> {
     fn explore(self, shard: usize, jobs: &Jobs<'env>) {
         jobs.submit(Priority::Trials, move |jobs| {
             let known = BTreeSet::clone(&self.known);
-            let selection = Selection { shard: Some(shard), known, ..Selection::default() };
+            let skips_bursts = !self.options.has_bursts();
+            let selection =
+                Selection { shard: Some(shard), known, skips_bursts, requests: Vec::new() };
             let recipe = races::trials_recipe(&self.first, selection);
             let monitor = ShardMonitor { shard, context: &self, jobs };
             let run = (self.execute)(&recipe, Mode::default(), &monitor);

@@ -63,6 +63,11 @@ impl SavedRun {
             && version == system.replayed_version.unwrap_or(Recipe::VERSION)
     }
 
+    /// The name of the check that it has failed, if that is known.
+    pub(crate) fn check(&self) -> Option<&str> {
+        self.needs.check.as_deref().or(self.verdict["check"].as_str())
+    }
+
     /// Whether a replay that passes would mean that a bug is gone.
     pub(crate) fn tests_fix(&self) -> bool {
         let has_failed = matches!(self.verdict["verdict"].as_str(), Some("invalid" | "unknown"));

@@ -18,6 +18,7 @@ use splitbrain_runner::read_text;
 use splitbrain_stack_model::config::{Check, Rule, System};
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::Contrast;
@@ -181,6 +182,10 @@ impl Report<'_> {
         text
     }
 
+    fn trial_kind(&self) -> Option<&PairKind> {
+        self.result.recipe.races.suspect().map(|suspect| &suspect.pair.kind)
+    }
+
     fn expected(&self) -> String {
         if let Some(race) = self.failure.race.as_ref().filter(|_| self.failure.check.is_none()) {
             let lines = race.differences.iter().flat_map(Contrast::lines);
@@ -188,7 +193,12 @@ impl Report<'_> {
                 lines.map(|(label, text)| format!("{label:<12}{}", shown(&text, 400))),
             );
             return format!(
-                "The result should be the same as when the requests run one after the other. The likely pattern is {}. To fix it, {}.\n\n{}",
+                "The result should be the same as {}. The likely pattern is {}. To fix it, {}.\n\n{}",
+                match self.trial_kind() {
+                    Some(PairKind::Retry) => "without the failure",
+                    Some(PairKind::Days(_)) => "on any other day, with one instance",
+                    _ => "when the requests run one after the other",
+                },
                 race.pattern.name,
                 race.pattern.fix,
                 if lines.is_empty() {
@@ -267,7 +277,20 @@ impl Report<'_> {
             block("toml", &self.redact(&self.config)),
         );
         if self.failure.race.is_some() {
-            text += "Then make A and B run in the order of the timeline, for example with a breakpoint or a short sleep.";
+            text += match self.trial_kind() {
+                Some(PairKind::Retry) => {
+                    "Then make the call in the timeline fail once, and retry the request if it gets an error."
+                }
+                Some(PairKind::Burst) => {
+                    "Then send that many requests at once, from different users."
+                }
+                Some(PairKind::Days(_)) => {
+                    "Then set the clock to the day before that date, and let the job run twice."
+                }
+                _ => {
+                    "Then make A and B run in the order of the timeline, for example with a breakpoint or a short sleep."
+                }
+            };
         } else if self.result.fired.is_empty() {
             text += "No network fault or crash is needed.";
         } else {

@@ -15,7 +15,9 @@ const IN_FAILED_TRANSACTION: &str = "25P02";
 /// Numbers all connections on the links that mix up transactions or hold session locks.
 pub(super) fn numbers(record: &Record) -> BTreeMap<ConnectionId, usize> {
     let (mut open, mut links) = (BTreeMap::new(), BTreeSet::new());
-    for call in record.calls.iter().filter(|it| !it.kind.signature.is_http()) {
+    for call in
+        record.calls.iter().filter(|it| !it.kind.signature.is_http() && !it.is_file_operation())
+    {
         let (signature, link) = (&call.kind.signature, (call.from, call.to));
         let matters = match signature.commit.unwrap_or(&signature.verb) {
             "BEGIN" | "START" | "MULTI" => {

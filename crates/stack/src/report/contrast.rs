@@ -76,8 +76,7 @@ mod tests {
                 "1 new row (id=*, note={padding}, owner=7, tags={padding}{tags}, total={total})"
             )
         };
-        let contrast =
-            Contrast { subject: "order_lines".into(), actual: row(20, "a"), serial: row(10, "b") };
+        let contrast = Contrast::new("order_lines".into(), row(20, "a"), row(10, "b"));
         let [(_, actual), (_, serial)] = lines(&contrast, 66);
         assert_eq!(actual, ["order_lines: 1 new row (…, tags=…xxxxxxxxa, total=20)"]);
         assert_eq!(serial, ["order_lines: 1 new row (…, tags=…xxxxxxxxb, total=10)"]);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_check::show::visible::{shown, width};
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::time::MS;
+use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::rows::{Row, RowKind};
 
@@ -12,6 +12,7 @@ const PARTIES_MAX: usize = 30;
 /// A narrower timeline with source lines only shows its times if it lasts at least `BRIEF`.
 const WIDE: usize = 100;
 const BRIEF: u64 = 200 * MS;
+const MINUTE: u64 = 60 * SECOND;
 /// Anything longer is a listing, whose statements are not compared with each other.
 const TIMELINE_ROWS_MAX: usize = 24;
 
@@ -23,6 +24,7 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
     let steps = column(rows, |row| row.step.map(|it| it.to_string()));
     let time = |row: &Row| match row.at {
         0 if row.is_election() => "start".into(),
+        at if span >= 60 * MINUTE => format!("{}h{:02}m", at / MINUTE / 60, at / MINUTE % 60),
         at => format!("{}ms", at / MS),
     };
     let times = column(rows, |row| has_times.then(|| time(row)));

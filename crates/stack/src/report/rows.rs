@@ -22,6 +22,9 @@ use super::shorten::shortened;
 use super::{changes, connections};
 use crate::report::source::Sources;
 
+/// Identical rows that are further apart are separate runs of a scheduled job.
+const MERGED_WITHIN: u64 = 30 * 60 * SECOND;
+
 /// A call or another log entry that a report can show.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Item {
@@ -128,7 +131,8 @@ impl<'a> Formatter<'a> {
         }
         rows.dedup_by(|next, row| {
             let Row { entry, at, step, call, times, .. } = *row;
-            let is_same = *row == Row { entry, at, step, call, times, ..next.clone() };
+            let is_same = *row == Row { entry, at, step, call, times, ..next.clone() }
+                && next.at < at + MERGED_WITHIN;
             row.times += u64::from(is_same);
             is_same
         });
@@ -290,6 +294,7 @@ impl<'a> Formatter<'a> {
     fn of_call(&self, entry: usize, at: CallId, part: Part) -> Row {
         let call = &self.result.record.calls[at];
         let [from, to] = [call.from, call.to].map(|host| self.system.name(host));
+        let to = if call.is_file_operation() { "disk" } else { to };
         let connection =
             self.connections.get(&call.connection).map(|it| format!("#{it}")).unwrap_or_default();
         let indent = if self.system.role(call.from) == Role::Machine { "  " } else { "" };

@@ -305,10 +305,10 @@ impl<'a> Screen<'a> {
         let size =
             || vec![self.paint(DIM, &format!("  {}", shown(&self.size(result), self.columns - 2)))];
         let mut all = failure.race.as_ref().map_or_else(size, |it| self.race(it));
-        if failure.is_race_in_data() && !self.verdict.is_warning {
-            all.extend(
-                self.labelled("harmless?", "add the table or column to `ignore` under [races]"),
-            );
+        let is_harmful = failure.harm() == Some(Harm::RepeatedEffect);
+        if failure.is_race_in_data() && !is_harmful && !self.verdict.is_warning {
+            let advice = "add the table, column or request to `ignore` under [races]";
+            all.extend(self.labelled("harmless?", advice));
         }
         if let Some(run) = self.run {
             // A race's report has no room for another line.

@@ -36,7 +36,7 @@ pub(crate) struct Summary<'a> {
     pub(crate) cluster: ClusterCoverage,
     pub(crate) possible_faults: BTreeSet<FaultKind>,
     pub(crate) injections: Injections,
-    pub(crate) trials: Option<Trials>,
+    trials: Option<Trials>,
     /// What the time limit cut off.
     pub(crate) skipped: Vec<&'static str>,
     baseline: Validation,
@@ -118,6 +118,11 @@ impl<'a> Summary<'a> {
         self.add(result);
         let requests = self.evidence.requests.iter().map(|it| it.1.clone());
         self.totals.first_requests = result.failure.is_none().then(|| requests.collect());
+    }
+
+    pub(crate) fn set_trials(&mut self, trials: Trials) {
+        self.evidence.add_stubs(trials.called_stubs.iter().copied());
+        self.trials = Some(trials);
     }
 
     pub(crate) fn set_coverage(&mut self, sweep: &Sweep<'_>) {
@@ -209,6 +214,7 @@ impl<'a> Summary<'a> {
                 | Warning::Unattributed(_)
                 | Warning::Unproven(_)
                 | Warning::WritesKept(..)
+                | Warning::Uncounted(_)
                 | Warning::RecoveryUntested(_) => continue,
                 _ => ("remark", text.clone()),
             });
@@ -262,8 +268,20 @@ impl<'a> Summary<'a> {
                 return ("races", "no trials finished".into());
             }
             let (schedules, pairs) = (plural(it.schedules, "trial"), plural(it.pairs, "pair"));
-            ("races", format!("{schedules} on {pairs} of requests, compared with serial runs"))
+            let mut text = format!("{schedules} on {pairs} of requests, compared with serial runs");
+            if it.bursts > 0 {
+                text += &format!(
+                    ", and {} of {}",
+                    plural(it.bursts, "burst"),
+                    self.system.pool_size + 1
+                );
+            }
+            ("races", text)
         }));
+        let days = Vec::from_iter(self.trials.iter().flat_map(|trials| &trials.days));
+        if !days.is_empty() {
+            rows.push(("daily jobs", format!("watched for five days around {}", listed(&days))));
+        }
         rows.extend(self.totals.deploy.rows());
         rows.extend(outage.clone().map(|it| ("outage", it.1)));
         rows
@@ -271,7 +289,7 @@ impl<'a> Summary<'a> {
 
     fn gaps_in_runs(&self) -> Vec<String> {
         let untested = self.totals.warnings.iter().filter_map(|(warning, it)| {
-            if let Warning::WritesKept(..) = warning {
+            if let Warning::WritesKept(..) | Warning::Uncounted(_) = warning {
                 return Some(it.text.clone());
             }
             let Warning::RecoveryUntested(why) = warning else { return None };
@@ -283,7 +301,7 @@ impl<'a> Summary<'a> {
     fn not_tested(&self) -> Vec<String> {
         let mut gaps = self.gaps_in_runs();
         if self.system.checks.is_empty() {
-            let is_compared = self.trials.as_ref().is_some_and(Trials::has_pairs);
+            let is_compared = self.trials.as_ref().is_some_and(|trials| trials.has_compared_data);
             let when = if is_compared { " under faults" } else { "" };
             gaps.push(format!("your data{when}: the file has no [checks]"));
         }

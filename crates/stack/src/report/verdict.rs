@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use splitbrain_core::Validity;
 use splitbrain_stack_model::config::{Accepted, System};
+use splitbrain_stack_run::check::race::DAILY_JOB;
 use splitbrain_stack_run::check::requests::Request;
 use splitbrain_stack_run::check::{Failure, cause, lost_connections, series};
 use splitbrain_stack_run::run::RunResult;
@@ -170,7 +171,7 @@ impl<'a> Verdict<'a> {
                 self.not_tested.extend(at.iter().filter(|it| !is_request(it)).map(gap));
             } else if self.validity() == Validity::Valid
                 && self.reused.is_empty()
-                && (self.has_race_trials || !kind.id.starts_with("RACE-"))
+                && (self.has_race_trials || !kind.id.starts_with("RACE-") && kind.id != DAILY_JOB)
             {
                 let text = format!("{name} did not occur; remove it if the bug is fixed");
                 self.warnings.push(("accepted", text));

@@ -7,10 +7,11 @@ use splitbrain_check::show::visible::plural;
 use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::ids::{CheckId, HostId};
 use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::side_effect::Expectation;
 use splitbrain_stack_model::time::{MS, duration};
 
 use super::FaultStatus;
-use crate::check::{self, CHECK, CheckResult, Failure, Rows};
+use crate::check::{self, CHECK, CheckResult, Failure, Rows, Tally, tally};
 use crate::record::Call;
 use crate::run::result::{Halt, Warning};
 use crate::run::startup_errors::startup_error;
@@ -108,6 +109,54 @@ impl<'a> Checks<'a> {
         Ok(result)
     }
 
+    /// Notes whether a `followed-by` check that has passed can tell its repeated values apart. A
+    /// query with a join may repeat a value that needs only one call, and runs without faults show
+    /// whether it does.
+    pub(crate) fn note_repeated_values(&self, world: &mut World<'_>, at: CheckId, host: HostId) {
+        let check = &self.system.checks[at];
+        let Rule::FollowedBy(expected) = &check.rule else { return };
+        let printed = String::from_utf8_lossy(&world.output[host].stdout);
+        match tally(self.system, &world.record, expected, self.rows(at, host, &printed)) {
+            Tally::Distinct => {}
+            Tally::Complete => _ = world.record.counted_checks.insert(check.name.clone()),
+            Tally::Short(_) => {
+                let text = format!(
+                    "a call for each row of the check {}: some rows share a value, and have fewer \
+                     calls between them. Select a value that is unique",
+                    check.name
+                );
+                world.warn(Warning::Uncounted(at), text);
+            }
+        }
+    }
+
+    fn followed_by(
+        &self,
+        world: &World<'_>,
+        at: CheckId,
+        expected: &Expectation,
+        rows: Rows<'_>,
+    ) -> CheckResult {
+        let result = check::followed_by(self.system, &world.record, expected, rows);
+        let is_counted = self.recipe.counted.contains(&self.system.checks[at].name);
+        if matches!(result, CheckResult::Passed)
+            && is_counted
+            && let Tally::Short(failure) = tally(self.system, &world.record, expected, rows)
+        {
+            return CheckResult::Failed(*failure);
+        }
+        result
+    }
+
+    fn rows<'r>(&'r self, at: CheckId, host: HostId, printed: &'r str) -> Rows<'r> {
+        let before = self.initial_rows.get(&host).and_then(|rows| rows.as_deref().ok());
+        Rows {
+            source: &self.system.checks[at].source,
+            before: before.unwrap_or(""),
+            after: printed,
+        }
+    }
+
     fn result(
         &self,
         world: &World<'_>,
@@ -151,12 +200,9 @@ impl<'a> Checks<'a> {
                     self.is_muted(Some(at), id)
                 })
             }
-            Rule::FollowedBy(expected) => {
-                let before = self.initial_rows.get(&host).and_then(|it| it.as_deref().ok());
-                let before = before.unwrap_or("");
-                let rows = Rows { source: &check.source, before, after: &printed };
-                check::followed_by(world.system, &world.record, expected, rows).named(&check.name)
-            }
+            Rule::FollowedBy(expected) => self
+                .followed_by(world, at, expected, self.rows(at, host, &printed))
+                .named(&check.name),
             _ if check.is_query => {
                 // psql prints nothing for rows without columns.
                 let last = world.calls_of(host).next_back();

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use splitbrain_stack_model::ids::{CallId, HostId, Side};
 use splitbrain_stack_model::time::SECOND;
 
-use crate::record::{CallKind, EntryKind, TrialEvent};
+use crate::record::{Call, CallKind, EntryKind, TrialEvent};
 use crate::run::world::{Endpoint, World};
 
 /// A request that takes longer may be waiting for the next one, like a long poll.
@@ -57,22 +57,12 @@ impl Holds {
                 self.turn_started = world.now();
             }
         }
-        let position = self.traps.iter().position(|trap| {
-            trap.sender == from.1
-                && trap.kind.as_ref().is_none_or(|it| *it == call.kind)
-                && trap.caller.is_none_or(|it| it == call.from)
-        });
-        let Some(position) = position else { return };
-        let Trap { ref mut skip, action, .. } = self.traps[position];
-        if *skip > 0 {
-            return *skip -= 1;
-        }
-        if action != Action::HoldAll {
-            self.traps.remove(position);
-        }
+        let Some(action) = self.catch(call, from.1) else { return };
         self.held.push((id, to));
         if action == Action::Cut {
-            world.record.log(call.from, EntryKind::Trial(TrialEvent::Cut));
+            let event =
+                if from.1 == Side::Caller { TrialEvent::Cut } else { TrialEvent::LostResponse };
+            world.record.log(call.from, EntryKind::Trial(event));
             world.drop_last(to);
             world.network.sever(world.now(), &world.hosts, to.0, 0);
         } else {
@@ -80,14 +70,45 @@ impl Holds {
         }
     }
 
+    pub(crate) fn on_file_operation(&mut self, world: &mut World<'_>, id: CallId) {
+        let action = self.catch(&world.record.calls[id], Side::Caller);
+        self.held.extend(action.map(|_| (id, (Call::DISK, Side::Callee))));
+        if matches!(action, None | Some(Action::Cut)) {
+            world.finish_file_operation(id, action.is_some());
+        }
+    }
+
+    /// What the first trap that matches a request or response does to it.
+    fn catch(&mut self, call: &Call, sender: Side) -> Option<Action> {
+        let position = self.traps.iter().position(|trap| {
+            trap.sender == sender
+                && trap.kind.as_ref().is_none_or(|it| *it == call.kind)
+                && trap.caller.is_none_or(|it| it == call.from)
+        })?;
+        let Trap { ref mut skip, action, .. } = self.traps[position];
+        if *skip > 0 {
+            *skip -= 1;
+            return None;
+        }
+        if action != Action::HoldAll {
+            self.traps.remove(position);
+        }
+        Some(action)
+    }
+
     pub(crate) fn release(&mut self, world: &mut World<'_>, calls: &[(CallId, Endpoint)]) {
         self.held.retain(|it| !calls.contains(it));
-        calls.iter().for_each(|(_, to)| _ = world.network.held.remove(to));
+        for (call, to) in calls {
+            world.network.held.remove(to);
+            world.finish_file_operation(*call, false);
+        }
     }
 
     pub(crate) fn clear(&mut self, world: &mut World<'_>) {
         self.traps.clear();
-        self.held.clear();
+        for (call, _) in self.held.drain(..) {
+            world.finish_file_operation(call, false);
+        }
         world.network.held.clear();
     }
 

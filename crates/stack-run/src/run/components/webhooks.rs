@@ -11,6 +11,7 @@ use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::time::{MS, SECOND};
 
 use crate::backend::RawRequest;
+use crate::record::WebhookId;
 use crate::run::world::World;
 
 const USUAL_DELAY: u64 = 100 * MS;
@@ -30,6 +31,7 @@ pub(crate) struct Webhooks<'a> {
 }
 
 struct Delivery {
+    webhook: WebhookId,
     request: RawRequest,
     attempts: u32,
     connection: Option<ConnectionId>,
@@ -41,7 +43,7 @@ impl<'a> Webhooks<'a> {
         Self { recipe, count, deliveries, in_flight, kept }
     }
 
-    pub(crate) fn add(&mut self, world: &World<'_>, request: RawRequest) {
+    pub(crate) fn add(&mut self, world: &World<'_>, webhook: WebhookId, request: RawRequest) {
         if let Some(kept) = &mut self.kept {
             return kept.push(request);
         }
@@ -56,7 +58,8 @@ impl<'a> Webhooks<'a> {
         };
         for delay in delays {
             self.count += 1;
-            let delivery = Delivery { request: request.clone(), attempts: 0, connection: None };
+            let delivery =
+                Delivery { webhook, request: request.clone(), attempts: 0, connection: None };
             self.deliveries.insert((world.after(*delay), self.count), delivery);
         }
     }
@@ -72,6 +75,7 @@ impl<'a> Webhooks<'a> {
         }
         let ((_, number), delivery) = first.remove_entry();
         let (id, key) = (world.request(delivery.request.clone()), (world.after(TIMEOUT), number));
+        world.record.webhooks.entry(delivery.webhook).or_default();
         self.in_flight.insert(id, key);
         self.deliveries.insert(key, Delivery { connection: Some(id), ..delivery });
     }
@@ -84,10 +88,12 @@ impl<'a> Webhooks<'a> {
 
     fn end_attempt(&mut self, world: &mut World<'_>, id: ConnectionId) {
         let entry = self.in_flight.remove(&id).and_then(|key| self.deliveries.remove_entry(&key));
-        let Some(((_, number), Delivery { request, attempts, .. })) = entry else { return };
-        if !(200..300).contains(&world.requests.finish(id).status) && attempts < ATTEMPTS_MAX {
-            let time = world.after(((SECOND / 2) << attempts).min(60 * SECOND));
-            let retry = Delivery { request, attempts: attempts + 1, connection: None };
+        let Some(((_, number), delivery)) = entry else { return };
+        if (200..300).contains(&world.requests.finish(id).status) {
+            world.record.webhooks.insert(delivery.webhook, true);
+        } else if delivery.attempts < ATTEMPTS_MAX {
+            let time = world.after(((SECOND / 2) << delivery.attempts).min(60 * SECOND));
+            let retry = Delivery { attempts: delivery.attempts + 1, connection: None, ..delivery };
             self.deliveries.insert((time, number), retry);
         }
     }

@@ -65,6 +65,9 @@ pub(super) fn check_all(run: &mut Run<'_>, is_down: bool) -> Result<(), Halt> {
         if let (CheckResult::Failed(_), Some(host)) = (&outcome, check.host) {
             run.checks.initial_rows.remove(&host).transpose()?;
         }
+        if let (CheckResult::Passed, Some(host)) = (&outcome, check.host) {
+            run.checks.note_repeated_values(&mut run.world, at, host);
+        }
         run.checks.decided.insert(at);
         let counter = check.host.filter(|_| matches!(check.rule, Rule::Once { .. }));
         // One check can find both duplicates and losses.

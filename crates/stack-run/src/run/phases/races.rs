@@ -4,18 +4,26 @@
 //! `survey` learns what each step does, `trial` runs one trial, and `rewind` makes the next one
 //! cheap. `pairs` decides which trials a pair needs. `explorer` goes through many pairs, and
 //! `confirmation` through one.
+//!
+//! `users` and `scarcity` set up two users who want the same last place. `burst` and `days` are
+//! trials without references, and `restarts` repairs what such trials break.
 
 mod activity;
+mod burst;
 mod checks;
 mod confirmation;
 mod database;
+mod days;
 mod driver;
 mod explorer;
 mod pairs;
 mod redis;
+mod restarts;
 mod rewind;
+mod scarcity;
 mod survey;
 mod trial;
+mod users;
 
 use driver::Driver;
 use splitbrain_stack_model::recipe::pair::RaceRun;

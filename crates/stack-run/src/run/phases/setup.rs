@@ -13,7 +13,7 @@ use super::startup::bring_up;
 use super::warm_up::warm_up;
 use crate::backend::{Backend, Disks};
 use crate::check::{cause, hidden_errors};
-use crate::races::points::is_write;
+use crate::record::footprint::is_write;
 use crate::record::logs::LogFiles;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::{Halt, Warning};
@@ -21,6 +21,8 @@ use crate::run::startup_errors::{startup_error, with_logs};
 
 /// The timeout for one setup step.
 const STEP_MAX: u64 = 600 * SECOND;
+/// A run with the same seed would generate the IDs that the setup has already stored.
+const SETUP_SEED: u64 = u64::from_be_bytes(*b"set up..");
 
 #[derive(Serialize, Deserialize, Clone, Default)]
 pub struct SetupResult {
@@ -51,7 +53,9 @@ pub fn set_up(
     backend: &mut dyn Backend,
     disks: &Disks,
 ) -> Result<SetupResult, Halt> {
-    let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
+    let machines = splitbrain_machine::Behavior::of(environment.system.revision);
+    let seed = if machines.seeds_setup_separately { SETUP_SEED } else { 0 };
+    let recipe = Recipe::fault_free(environment.system.file.clone(), seed);
     let mut run = Run::new(environment, &recipe, behavior(environment.system), backend);
     run_steps(&mut run, disks).map_err(|halt| with_logs(&run.world, halt))?;
     let (duration, logs) =
@@ -63,7 +67,7 @@ pub fn set_up(
     let called_stubs = run.world.record.called_stubs(run.system);
     let writes = run.world.record.calls.iter().filter(|call| is_write(call));
     let writes = Fingerprint::of(&Vec::from_iter(writes.map(|call| (&call.text, &call.payload)))).0;
-    if !splitbrain_machine::Behavior::of(run.system.revision).warms_up_separately {
+    if !machines.warms_up_separately {
         warm_up(&mut run)?;
     }
     Ok(SetupResult { duration, warnings, logs, called_stubs, writes })

@@ -11,8 +11,8 @@ use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId, Side};
 use splitbrain_stack_model::messages::http::action;
 use splitbrain_stack_model::protocol::{
-    CallClass, ConnectionDecoder, Flow, Outcome, ProtocolEvent, Request, Response, Signature,
-    StreamId, is_tls_request,
+    CallClass, ConnectionDecoder, Flow, Outcome, ProtocolEvent, Request, Resource, Response,
+    Signature, StreamId, is_tls_request,
 };
 use splitbrain_stack_model::recipe::behavior::Behavior;
 use splitbrain_stack_model::recipe::patterns::Patterns;
@@ -356,6 +356,51 @@ impl<'a> CallTracker<'a> {
         *self.hosts[call.from].refusals.entry(callee).or_default() += 1;
         record.log(callee, EntryKind::RequestReceived(id));
         record.log(callee, EntryKind::ResponseSent(id));
+    }
+
+    /// Records a file operation that is about to happen. Its payload is the file's name.
+    pub(super) fn on_file_operation(
+        &self,
+        record: &mut Record,
+        host: HostId,
+        thread: i32,
+        request: Request,
+    ) -> CallId {
+        let Request { signature, text, payload, class, flow, .. } = request;
+        let program = self.system.hosts[host].program;
+        let parent = self.hosts[host].threads.request_of(thread);
+        let id = record.calls.push_and_get_key(Call {
+            from: host,
+            to: host,
+            connection: Call::DISK,
+            kind: CallKind { from: program, to: program, signature },
+            resource: Resource::Key(payload.concat()),
+            is_blocking: false,
+            flow,
+            protocol: None,
+            text,
+            payload: [].into(),
+            steps: Vec::new(),
+            class,
+            sent: record.now,
+            response: None,
+            final_effect: None,
+            ended: None,
+            is_delivered: false,
+            parent: parent.or(self.current_request(record.now, host)),
+            frames: Vec::new(),
+            changes: Vec::new(),
+        });
+        record.log(host, EntryKind::RequestSent(id));
+        id
+    }
+
+    pub(super) fn on_file_result(&mut self, record: &mut Record, id: CallId, response: Response) {
+        let call = &mut record.calls[id];
+        call.response = Some(response);
+        call.ended = Some(record.now);
+        call.is_delivered = true;
+        self.on_input(record.now, call.from, call.parent);
     }
 
     /// Records an operation that a client printed. Returns `false` if it invokes one while the same

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use litemap::LiteMap;
-use splitbrain_machine::hooks::Waiting;
+use splitbrain_machine::hooks::{StackFrame, Waiting};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId};
 
@@ -70,6 +70,10 @@ impl<'a> Origins<'a> {
             call.frames.clone_from(&write.frames);
             self.parents.extend(write.parent.map(|parent| (id, parent)));
         }
+    }
+
+    pub(super) fn own_frames(&mut self, frames: &[StackFrame]) -> Vec<Frame> {
+        self.own_code.origin(frames)
     }
 
     pub(super) fn waiter(&mut self, host: HostId, waiting: &Waiting) -> Option<Waiter> {

@@ -12,7 +12,7 @@ use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::check::{Failure, series};
 use splitbrain_stack_run::output::{write_json, write_out};
-use splitbrain_stack_run::races::points::is_write;
+use splitbrain_stack_run::record::footprint::is_write;
 use splitbrain_stack_run::record::{Call, EntryKind};
 use splitbrain_stack_run::run::{Halt, Mode, RunResult};
 

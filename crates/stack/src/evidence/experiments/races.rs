@@ -12,15 +12,14 @@ use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::check::race::RACE_ERROR;
 use splitbrain_stack_run::check::{CHECK, Failure, series};
 use splitbrain_stack_run::races::explain::situation;
+use splitbrain_stack_run::races::gaps::some_of;
 use splitbrain_stack_run::races::observed::{Symptom, Traffic};
-use splitbrain_stack_run::races::points::is_write;
 use splitbrain_stack_run::races::trial::{Sighting, Trials};
 use splitbrain_stack_run::record::Call;
+use splitbrain_stack_run::record::footprint::is_write;
 use splitbrain_stack_run::run::{Experiment, Halt, RunResult};
 
 use super::Lab;
-
-const NAMES_MAX: usize = 4;
 
 /// A copy of the fault-free run for each race that happened in it.
 pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>, Halt> {
@@ -82,7 +81,7 @@ pub(crate) fn trials_recipe(first: &Recipe, selection: Selection) -> Recipe {
 /// The trials of such a recipe's run, with their secrets redacted.
 pub(crate) fn trials_of(run: RunResult) -> Trials {
     let RunResult { mut trials, record, .. } = run;
-    for texts in [&mut trials.not_tested, &mut trials.broke_off] {
+    for texts in [&mut trials.not_tested, &mut trials.broke_off, &mut trials.notes] {
         let redacted = std::mem::take(texts).into_iter().map(|mut text| {
             record.secrets.hide(&mut text);
             text
@@ -122,7 +121,10 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
     if trials.is_cancelled && !trials.is_interrupted {
         trials.break_off("their share of --for ran out");
     }
-    let mut gaps = Vec::new();
+    let mut gaps = trials.gaps.describe();
+    if trials.has_skipped_bursts {
+        gaps.push("bursts of requests: run without --only-races".into());
+    }
     let races = if trials.schedules == 0 { "races" } else { "further races" };
     gaps.extend(trials.broke_off.iter().map(|why| format!("{races}, because {why}")));
     let has_stopped = trials.is_cancelled || !trials.broke_off.is_empty();
@@ -157,8 +159,7 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
         (missed, "could not be repeated for a new user"),
         (clients.collect(), "is not HTTP/1 traffic to a service"),
     ] {
-        let more = (names.len() > NAMES_MAX).then(|| "others".into());
-        let names = listed(&Vec::from_iter(names.into_iter().take(NAMES_MAX).chain(more)));
+        let names = some_of(names.into_iter());
         gaps.extend((!names.is_empty()).then(|| format!("races of {names}, which {why}")));
     }
     for mut gap in gaps {
@@ -271,6 +272,7 @@ mod tests {
                 difference: None,
                 subjects: BTreeSet::new(),
                 harm: Harm::Error,
+                stands_alone: false,
                 is_rewound: false,
             };
             let result = confirm(lab, &recipe, &sighting, Observers::ALL).ok().unwrap();

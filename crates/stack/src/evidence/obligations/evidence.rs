@@ -9,7 +9,7 @@ use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_run::check::checks_of;
 use splitbrain_stack_run::check::requests::Requests;
 use splitbrain_stack_run::check::series::{Series, Source};
-use splitbrain_stack_run::record::{CallKind, Record};
+use splitbrain_stack_run::record::{CallKind, Record, WebhookId};
 use splitbrain_stack_run::run::{RunResult, Warning};
 
 use super::{Obligations, Subject};
@@ -23,8 +23,8 @@ pub(crate) struct Evidence {
     has_other_effects: BTreeSet<CheckId>,
     /// The kinds of request behind each successful operation.
     operations: BTreeMap<(ProgramId, String), BTreeSet<CallKind>>,
-    /// Whether each kind of webhook has ever been accepted.
-    webhooks: BTreeMap<CallKind, bool>,
+    /// Whether each webhook that was sent has ever been accepted.
+    webhooks: BTreeMap<WebhookId, bool>,
     pub(crate) requests: Requests,
 }
 
@@ -45,6 +45,13 @@ impl Evidence {
         unused.map(|it| format!("sending mail: the stub {} got no messages", it.name))
     }
 
+    /// An entry under "not tested" for each webhook that was never sent.
+    pub(crate) fn unsent_webhooks(&self, system: &System) -> impl Iterator<Item = String> {
+        let all = declared_webhooks(system).into_iter();
+        let unsent = all.filter(|(id, _)| !self.webhooks.contains_key(id));
+        unsent.map(|(_, name)| format!("{name}: nothing called that route"))
+    }
+
     /// The fault-free run must come first. Returns whether this run raised the first doubt.
     pub(crate) fn add(&mut self, system: &System, result: &RunResult, all: &[Series<'_>]) -> bool {
         let (RunResult { recipe, record, .. }, had_doubts) = (result, !self.doubts.is_empty());
@@ -53,12 +60,9 @@ impl Evidence {
             self.requests.add(system, record);
         }
         self.add_stubs(record.called_stubs(system));
-        for (stub, _) in system.stubs() {
-            for call in record.calls.iter().filter(|it| it.from == stub && it.is_http1()) {
-                self.met.insert(Subject::Webhook(call.kind.from));
-                *self.webhooks.entry(call.kind.clone()).or_default() |=
-                    call.code().starts_with('2');
-            }
+        for (webhook, was_accepted) in &record.webhooks {
+            self.met.insert(Subject::Webhook(system.hosts[webhook.stub].program));
+            *self.webhooks.entry(*webhook).or_default() |= was_accepted;
         }
         self.add_clients(system, record, all);
         let machines = system.programs.iter_enumerated().filter(|(_, program)| {
@@ -127,12 +131,11 @@ impl Evidence {
 
     /// After the last run, doubts the clients whose requests never reached the code under test.
     pub(crate) fn settle_requests(&self, system: &System, obligations: &mut Obligations) {
-        for (kind, _) in self.webhooks.iter().filter(|it| !it.1) {
-            let reason = format!(
-                "the webhook {} never got a 2xx response; check its URL and body",
-                kind.signature
-            );
-            obligations.doubt(Subject::Webhook(kind.from), reason);
+        for (id, name) in declared_webhooks(system) {
+            if self.webhooks.get(&id) == Some(&false) {
+                let reason = format!("{name} never got a 2xx response; check its URL and body");
+                obligations.doubt(Subject::Webhook(system.hosts[id.stub].program), reason);
+            }
         }
         let has_writes = self.requests.iter().any(|(_, request)| request.has_accepted_write());
         for (kind, request) in self.requests.iter() {
@@ -166,4 +169,18 @@ impl Evidence {
             obligations.doubt(Subject::Program(kind.from), reason);
         }
     }
+}
+
+/// Each webhook and its description. Several routes may send their webhooks to the same URL.
+fn declared_webhooks(system: &System) -> Vec<(WebhookId, String)> {
+    let mut all = Vec::new();
+    for (host, stub) in system.stubs() {
+        for (route, response) in stub.responses.iter().enumerate() {
+            if response.webhook.is_some() {
+                let name = format!("the webhook of {}'s {}", system.name(host), response.route);
+                all.push((WebhookId { stub: host, route }, name));
+            }
+        }
+    }
+    all
 }

@@ -8,12 +8,15 @@ use std::collections::BTreeSet;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{FaultId, HostId};
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget};
-use splitbrain_stack_model::time::duration;
+use splitbrain_stack_model::time::{MS, duration};
 use splitbrain_stack_run::record::{Effect, EntryKind, Record};
 use splitbrain_stack_run::run::RunResult;
 
 use super::{Obligations, Subject};
 use crate::options::injection::{describe, groups};
+
+/// A call that comes this soon after a fault may have been kept waiting by it.
+const AFTERMATH: u64 = 100 * MS;
 
 #[derive(Default)]
 pub(crate) struct Injections {
@@ -36,7 +39,9 @@ impl Injections {
         let links = record.calls.iter().map(|it| [it.from, it.to]).chain(record.links.clone());
         self.links.extend(links.flat_map(|[from, to]| [[from, to], [to, from]]));
         let misses = Vec::from_iter(recipe.faults().filter_map(|(id, fault)| {
-            let why = miss(system, record, id, fault).or_else(|| self.no_effect(system, fault))?;
+            let why = miss(system, record, id, fault)
+                .or_else(|| self.no_effect(system, fault))
+                .or_else(|| unnoticed(system, record, id, fault))?;
             Some(format!("the fault '{}' {why}", describe(fault)))
         }));
         if !recipe.faults.is_empty()
@@ -69,11 +74,7 @@ impl Injections {
 
 /// Why a fault did not happen as the user asked, if it didn't.
 fn miss(system: &System, record: &Record, id: FaultId, fault: &Fault) -> Option<String> {
-    let hit = record.entries.iter().find_map(|entry| match &entry.kind {
-        EntryKind::Fault { fault, effect, .. } if *fault == id => Some((entry.at, &**effect)),
-        _ => None,
-    });
-    let Some((start, effect)) = hit else {
+    let Some((start, effect)) = hit(record, id) else {
         let why = match fault.target {
             _ if fault.kind == FaultKind::Failover => {
                 "the primary had already been replaced, or it or its replica was down"
@@ -100,4 +101,40 @@ fn miss(system: &System, record: &Record, id: FaultId, fault: &Fault) -> Option<
             duration(start - last)
         )
     })
+}
+
+/// When a fault started, and what it did.
+fn hit(record: &Record, id: FaultId) -> Option<(u64, &Effect)> {
+    record.entries.iter().find_map(|entry| match &entry.kind {
+        EntryKind::Fault { fault, effect, .. } if *fault == id => Some((entry.at, &**effect)),
+        _ => None,
+    })
+}
+
+/// Why no program ran into a fault while it lasted, if none did.
+fn unnoticed(system: &System, record: &Record, id: FaultId, fault: &Fault) -> Option<String> {
+    let (start, _) = hit(record, id)?;
+    let end = start + fault.duration() + AFTERMATH;
+    let [targets, others] = groups(system, fault);
+    let overlapping = record
+        .calls
+        .iter()
+        .filter(|call| call.sent <= end && call.ended.is_none_or(|ended| ended >= start));
+    let mut links = overlapping.flat_map(|call| [[call.from, call.to], [call.to, call.from]]);
+    let crosses = |[from, to]: [HostId; 2]| {
+        targets.contains(&from) && (others.is_empty() || others.contains(&to))
+    };
+    let why = match fault.kind {
+        FaultKind::DiskFull if targets.iter().all(|host| !record.full_disks.contains(host)) => {
+            "nothing tried to write to that disk meanwhile"
+        }
+        FaultKind::Pause if !links.any(|[host, _]| targets.contains(&host)) => {
+            "its target neither made nor got a call meanwhile"
+        }
+        FaultKind::Partition | FaultKind::Delay if !links.any(crosses) => {
+            "no call went between the two sides meanwhile"
+        }
+        _ => return None,
+    };
+    Some(format!("had no effect, because {why}. Change at=, or raise for="))
 }

@@ -2,6 +2,8 @@
 //!
 //! To add a feature, list it in `FEATURES`, and give its program a behavior in `Programs`.
 
+mod after_faults;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::Rng;
@@ -16,11 +18,15 @@ const BASE: &str = "
     test = { time = '600ms', recovery = '4s', settle = '100ms', longest-fault = '200ms' }
 ";
 /// The part that can be sabotaged, and the lines that declare it.
-const FEATURES: [(&str, &str); 9] = [
+const FEATURES: [(&str, &str); 10] = [
     ("script", "clients.script = 'x {app}'"),
     ("suite", "clients.suite = { run = 'x {app}', repeat = true }"),
     ("refund", "clients.b.requests = [{ get = '{app}/' }, { name = 'r', post = '{app}/refund' }]"),
     ("mail", "stubs.mail = { survives = [], 'POST /mail'.webhook.post = '{app}/sent' }"),
+    (
+        "hook",
+        "stubs.bank = { survives = [], 'POST /a'.webhook.post = '{app}/hook?a', 'POST /b'.webhook.post = '{app}/hook?b' }",
+    ),
     ("check-rows", "checks.rows = { run = 'x {db}', during = true }"),
     ("check-once", "checks.once = { at-least-once = 'order', run = 'x' }"),
     ("migrate-v2", "deploy.v2.migrate = 'x'"),
@@ -41,7 +47,7 @@ use Sabotage::{AlwaysFails, DiesLate, Hangs, IsNeverCalled, NeverStarts};
 /// A request or a stub has no process, and splitbrain itself calls the checks and migrations.
 fn sabotages(part: &str) -> &'static [Sabotage] {
     match part {
-        "mail" => &[Hangs, AlwaysFails, IsNeverCalled],
+        "mail" | "hook" => &[Hangs, AlwaysFails, IsNeverCalled],
         "refund" => &[Hangs, AlwaysFails, IsNeverCalled, DiesLate],
         // These two may take minutes, so their hangs are tested below, with less traffic.
         "suite" => &[NeverStarts, AlwaysFails, IsNeverCalled, DiesLate],
@@ -54,7 +60,7 @@ fn sabotages(part: &str) -> &'static [Sabotage] {
 #[derive(Default)]
 struct Programs {
     victim: Option<(&'static str, Sabotage)>,
-    has_stub: bool,
+    stubs: BTreeSet<String>,
     new: BTreeSet<HostId>,
     started: BTreeMap<HostId, u64>,
     orders: Vec<String>,
@@ -122,7 +128,9 @@ impl Programs {
     ) {
         let refund = self.sabotage("refund").filter(|_| request == "POST /refund");
         let webhook = self.sabotage("mail").filter(|_| request == "POST /sent");
-        match refund.or(webhook).or(own) {
+        // The other webhook to the same URL keeps working.
+        let second_webhook = self.sabotage("hook").filter(|_| request == "POST /hook?b");
+        match refund.or(webhook).or(second_webhook).or(own) {
             Some(Hangs) => return,
             Some(AlwaysFails) => return io.respond(connection, 503),
             Some(IsNeverCalled) => return io.respond(connection, 308),
@@ -134,8 +142,12 @@ impl Programs {
         let Some(id) = request.strip_prefix("POST /orders/") else { return };
         self.orders.push(id.into());
         io.request("db", "POST /rows");
+        if self.stubs.contains("bank") {
+            io.request("bank", "POST /a");
+            io.request("bank", "POST /b");
+        }
         match self.sabotage("mail") {
-            None | Some(Hangs) if self.has_stub => io.request("mail", "POST /mail"),
+            None | Some(Hangs) if self.stubs.contains("mail") => io.request("mail", "POST /mail"),
             Some(AlwaysFails) => io.request("mail", "POST /typo"),
             _ => {}
         }
@@ -145,8 +157,8 @@ impl Programs {
 /// Returns whether the test passes, and its report.
 fn passes(system: &System, victim: Option<(&'static str, Sabotage)>) -> (bool, String) {
     let script = || -> Script {
-        let mut programs =
-            Programs { victim, has_stub: system.stubs().count() > 0, ..Programs::default() };
+        let stubs = system.stubs().map(|(host, _)| system.name(host).into()).collect();
+        let mut programs = Programs { victim, stubs, ..Programs::default() };
         Box::new(move |io, name, input| programs.handle(io, name, input))
     };
     let pipeline = Pipeline {

@@ -29,7 +29,7 @@ impl<'a> Summary<'a> {
     pub(crate) fn should_stop(&self) -> bool {
         let mut obligations = Obligations::default();
         self.settle(&mut obligations);
-        obligations.has_doubts() || self.is_real && !self.unused_servers().0.is_empty()
+        obligations.has_doubts() || self.is_real && !self.unused_servers(&|_| true).0.is_empty()
     }
 
     pub(crate) fn interrupted(self) -> Verdict<'a> {
@@ -55,9 +55,10 @@ impl<'a> Summary<'a> {
         if !has_failed {
             self.require_faults(options, &mut verdict);
             verdict.not_tested.extend(self.evidence.unused_mail_stubs(self.system));
+            verdict.not_tested.extend(self.evidence.unsent_webhooks(self.system));
         }
         self.list_injections(options, &mut verdict);
-        self.conclude(&mut verdict, has_failed);
+        self.conclude(&mut verdict, has_failed, &|_| true);
         if self.system.races.is_strict && !options.has_race_trials() {
             verdict
                 .not_tested
@@ -100,15 +101,15 @@ impl<'a> Summary<'a> {
         verdict
     }
 
-    /// The verdict on a replay that was widened.
-    pub(crate) fn replay_verdict(&self, recipe: &Recipe) -> Verdict<'a> {
+    /// The verdict on a replay that was widened. `check` is the one that the saved run has failed.
+    pub(crate) fn replay_verdict(&self, recipe: &Recipe, check: Option<&str>) -> Verdict<'a> {
         let obligations = Obligations::declared(self.system, recipe.deploy().is_some());
         let mut verdict = Verdict { obligations, ..self.replay_facts(recipe) };
         // Other faults may be needed to reach a stub.
         for (stub, _) in self.system.stubs() {
             verdict.obligations.meet(&Subject::Program(self.system.hosts[stub].program));
         }
-        self.conclude(&mut verdict, false);
+        self.conclude(&mut verdict, false, &|name| Some(name) == check);
         verdict
     }
 
@@ -194,15 +195,21 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Applies all of the evidence, after the last run.
-    fn conclude(&self, Verdict { obligations, warnings, .. }: &mut Verdict<'_>, has_failed: bool) {
+    /// Applies all of the evidence, after the last run. `relies_on` says whether a pass means
+    /// nothing without the check with some name.
+    fn conclude(
+        &self,
+        Verdict { obligations, warnings, .. }: &mut Verdict<'_>,
+        has_failed: bool,
+        relies_on: &dyn Fn(&str) -> bool,
+    ) {
         self.settle(obligations);
         obligations.meet(&Subject::Test);
         if obligations.has_doubts() {
             return;
         }
         self.evidence.settle_requests(self.system, obligations);
-        let (problems, mut remarks) = self.unused_servers();
+        let (problems, mut remarks) = self.unused_servers(relies_on);
         remarks.extend(problems.iter().filter(|_| has_failed).cloned());
         remarks.extend(self.totals.usage.warnings(self.system));
         warnings.extend(remarks.into_iter().map(|it| ("remark", it)));
@@ -302,7 +309,7 @@ impl<'a> Summary<'a> {
     }
 
     /// The problems and the warnings about servers that no program used.
-    fn unused_servers(&self) -> (Vec<String>, Vec<String>) {
+    fn unused_servers(&self, relies_on: &dyn Fn(&str) -> bool) -> (Vec<String>, Vec<String>) {
         let is_bypassed = self.totals.warnings.keys().any(|it| matches!(it, Warning::Bypassed(_)));
         let (mut problems, mut warnings) = (Vec::new(), Vec::new());
         for (server, check) in self.totals.usage.unused(self.system) {
@@ -317,7 +324,8 @@ impl<'a> Summary<'a> {
                 "no program used {server}{effect}. Make sure that your service reads that \
                  server's address from {{{server}}}{risk}"
             );
-            if check.is_some() || is_bypassed { &mut problems } else { &mut warnings }.push(text);
+            let is_problem = check.is_some_and(relies_on) || is_bypassed;
+            if is_problem { &mut problems } else { &mut warnings }.push(text);
         }
         (problems, warnings)
     }

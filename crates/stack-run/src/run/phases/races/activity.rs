@@ -67,6 +67,10 @@ impl Activity {
         self.periods.values().max().map_or(0, |it| it + BRIEF)
     }
 
+    pub(super) fn shortest_period(&self) -> Option<u64> {
+        self.periods.values().min().copied()
+    }
+
     /// Waits until there has been no work for this long.
     pub(super) fn settle(&self, run: &mut Run<'_>, quiet: u64) -> Result<(), Halt> {
         let (first, start) = (run.world.record.calls.len(), run.world.now());

@@ -1,10 +1,11 @@
 //! Tries one suspect on a freshly started system. Its trials never rewind the data.
 
-use splitbrain_stack_model::recipe::pair::{Pair, Suspect};
+use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start, Suspect};
 
 use super::driver::Driver;
 use super::pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN};
-use super::survey;
+use super::{burst, days, survey};
+use crate::check::Failure;
 use crate::races::explain;
 use crate::races::facts::FactKind;
 use crate::races::trial::{A, B};
@@ -24,14 +25,14 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
         driver.switch_hooks(true);
         driver.pauses_hooks = false;
     }
-    let mut test = PairTest::new(driver, pair);
-    if !test.run_references(driver)? {
-        return Ok(());
-    }
-    driver.totals.pairs += 1;
-    driver.totals.serial = test.serial_symptoms(driver)?;
-    test.start_with(*schedule);
-    let Some((found, check)) = test.run_with_checks(driver)? else { return Ok(()) };
+    let result = match try_alone(driver, pair) {
+        Some(found) => {
+            driver.totals.pairs += 1;
+            found?.map(|found| (found, None))
+        }
+        None => try_schedules(driver, pair, *schedule)?,
+    };
+    let Some((found, check)) = result else { return Ok(()) };
     let Found { trial, difference, digest, .. } = found;
     driver.totals.reported = Some(trial.number);
     let is_extra = |table: &str| difference.surplus.contains(&(FactKind::Inserted, table.into()));
@@ -50,8 +51,38 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
     Ok(())
 }
 
+/// Runs the only trial of a pair that needs no references. Returns `None` for the other pairs.
+pub(super) fn try_alone(
+    driver: &mut Driver<'_, '_>,
+    pair: &Pair,
+) -> Option<Result<Option<Found>, Halt>> {
+    match &pair.kind {
+        PairKind::Burst => Some(burst::try_burst(driver, pair)),
+        PairKind::Days(change) => Some(days::try_days(driver, pair, change)),
+        _ => None,
+    }
+}
+
+fn try_schedules(
+    driver: &mut Driver<'_, '_>,
+    pair: &Pair,
+    first: usize,
+) -> Result<Option<(Found, Option<Failure>)>, Halt> {
+    let mut test = PairTest::new(driver, pair);
+    if !test.run_references(driver)? {
+        return Ok(None);
+    }
+    driver.totals.pairs += 1;
+    driver.totals.serial = test.serial_symptoms(driver)?;
+    test.start_with(first);
+    test.run_with_checks(driver)
+}
+
 /// The suspect's pair, which moves whenever an earlier request is added to a client or removed.
 fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> Option<Pair> {
+    if matches!(pair.kind, PairKind::Days(_)) {
+        return Some(pair.clone());
+    }
     let find = |side: usize| {
         let named =
             (0..driver.steps.len()).filter(|step| driver.steps[*step].name == requests[side]);
@@ -65,5 +96,17 @@ fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> 
         || steps[A].cmp(&steps[B]) == pair.steps[A].cmp(&pair.steps[B])
             && (pair.kind.has_two_users()
                 || driver.steps[steps[A]].client == driver.steps[steps[B]].client);
-    is_possible.then(|| Pair { steps, ..pair.clone() })
+    // The step that creates an object or sets its limit has probably moved just as far.
+    let moved = |step: &mut usize| {
+        *step = (*step + steps[A]).checked_sub(pair.steps[A]).filter(|it| *it < steps[A])?;
+        Some(())
+    };
+    let mut pair = Pair { steps, ..pair.clone() };
+    if let PairKind::SharedObject(creator) = &mut pair.kind {
+        moved(creator)?;
+    }
+    if let Start::Lowered(Limit { place: LimitPlace::Field { step, .. }, .. }) = &mut pair.start {
+        moved(step)?;
+    }
+    is_possible.then_some(pair)
 }

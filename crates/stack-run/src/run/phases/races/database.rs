@@ -2,30 +2,34 @@
 
 mod checkpoints;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) use checkpoints::Checkpoint;
 use checkpoints::Copies;
 use litemap::LiteMap;
 use splitbrain_core::{DiskLoss, SharedSort};
-use splitbrain_stack_model::config::session_command;
+use splitbrain_stack_model::config::{Dialect, session_command};
 use splitbrain_stack_model::ids::ProgramId;
-use splitbrain_stack_model::recipe::pair::Counter;
+use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Start};
 
 use super::redis::Keys;
-use crate::races::points::{ANYTHING, is_redis, is_write, target};
 use crate::races::tables::{self, Lines, ROWS_MAX, SAVED, Table};
 use crate::record::Call;
+use crate::record::footprint::{ANYTHING, is_redis, is_write, target};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
 const END: &str = "splitbrain: end of result";
+/// Stands for all SQLite tables, because a commit does not show which of them it changes.
+const SQLITE: &str = "(sqlite)";
 
 #[derive(Default)]
 pub(super) struct Database {
     pub(super) tables: Vec<Table>,
     /// Whether a counter has been changed by hand, which the next trial must undo.
     pub(super) is_exhausted: bool,
+    /// The services that keep data in their files, and whether those have changed since the setup.
+    pub(super) data_disks: BTreeMap<ProgramId, bool>,
     /// The server that the client is connected to.
     session: Option<ProgramId>,
     /// The number of calls whose writes the tables reflect.
@@ -46,12 +50,17 @@ impl Database {
                 let printed = self.require(run, id, &tables::schema_query(dialect))?;
                 self.tables.extend(tables::parse(system, id, dialect, &printed));
                 self.require(run, id, &format!("create schema {SAVED}"))?;
+            } else if program.sqlite.is_some() && run.recipe.behavior().has_further_trials {
+                let printed = self.query(run, id, &tables::schema_query(Dialect::Sqlite))?;
+                let printed = printed.unwrap_or_default();
+                self.tables.extend(tables::parse(system, id, Dialect::Sqlite, &printed));
             }
         }
         Keys::save(run)?;
         self.read(run, |_| true)?;
         self.tables.iter_mut().for_each(|it| it.initial = it.rows.clone());
-        self.for_tables(run, |it| it.is_compared && !it.rows.is_empty(), Table::save, "").map(drop)
+        let needs_copy = |it: &Table| it.is_compared && !it.is_sqlite() && !it.rows.is_empty();
+        self.for_tables(run, needs_copy, Table::save, "").map(drop)
     }
 
     /// The rows of every table. Unless `is_thorough`, it only reads those that may have changed.
@@ -61,7 +70,10 @@ impl Database {
         is_thorough: bool,
     ) -> Result<Vec<Lines>, Halt> {
         let (written, before) = (self.take_writes(run), self.rows());
-        let is_named = |table: &Table| written.contains(&table.name) || written.contains(ANYTHING);
+        let is_named = |table: &Table| {
+            let name = if table.is_sqlite() { SQLITE } else { &table.name };
+            written.contains(name) || written.contains(ANYTHING)
+        };
         if !written.is_empty() {
             self.read(run, |it| is_thorough || it.has_hidden_writes || is_named(it))?;
         }
@@ -74,22 +86,41 @@ impl Database {
     /// Puts back the rows and the Redis values from the setup.
     pub(super) fn restore(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
         self.snapshot(run, false)?;
-        self.for_tables(run, |it| it.is_compared && it.rows != it.initial, Table::restore, "")?;
+        let is_restored = |it: &Table| it.is_compared && !it.is_sqlite();
+        self.for_tables(run, |it| is_restored(it) && it.rows != it.initial, Table::restore, "")?;
         self.tables
             .iter_mut()
-            .filter(|it| it.is_compared)
+            .filter(|it| is_restored(it))
             .for_each(|it| it.rows = it.initial.clone());
         self.keys.restore(run)
     }
 
-    /// Returns whether the table's constraints allowed the change.
-    pub(super) fn exhaust(&mut self, run: &mut Run<'_>, counter: &Counter) -> Result<bool, Halt> {
-        let table = self.tables.iter().find(|it| it.name == counter.table);
-        let Some((server, sql)) = table.and_then(|it| Some((it.database, it.exhaust(counter)?)))
-        else {
-            return Ok(false);
-        };
-        Ok(self.query(run, server, &sql)?.is_ok())
+    pub(super) fn changed_disks(&self) -> Vec<ProgramId> {
+        let changed = self.data_disks.iter().filter(|(_, has_changed)| **has_changed);
+        changed.map(|(service, _)| *service).collect()
+    }
+
+    /// Starts afresh after the changed disks have been reset.
+    pub(super) fn forget_disks(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
+        self.snapshot(run, false)?;
+        self.data_disks.values_mut().for_each(|has_changed| *has_changed = false);
+        self.read(run, Table::is_sqlite)
+    }
+
+    /// The server and the statement that bring the rows into this state.
+    pub(super) fn edit_for(&self, start: &Start) -> Option<(ProgramId, String)> {
+        let find = |name: &str| self.tables.iter().find(|table| table.name == name);
+        match start {
+            Start::LastOne(counter) => {
+                let table = find(&counter.table)?;
+                Some((table.database, table.exhaust(counter)?))
+            }
+            Start::Lowered(Limit { place: LimitPlace::Column { table, column }, value }) => {
+                let table = find(table)?;
+                Some((table.database, table.lower(column, *value)?))
+            }
+            _ => None,
+        }
     }
 
     pub(super) fn is_bookkeeping(&self, call: &Call) -> bool {
@@ -107,6 +138,10 @@ impl Database {
         let Some((host, dialect)) = system.operator.zip(system.programs[server].dialect()) else {
             return Ok(Err("it is not a database".into()));
         };
+        if dialect == Dialect::Sqlite {
+            let printed = run.world.read_sqlite(system.programs[server].hosts[0], sql);
+            return Ok(printed.ok_or_else(|| "the sqlite3 command failed".into()));
+        }
         if self.session.replace(server) != Some(server) || !run.world.hosts[host].is_running {
             if run.world.hosts[host].is_running {
                 run.world.kill(host, DiskLoss::KeepAll);
@@ -193,8 +228,14 @@ impl Database {
     fn take_writes(&mut self, run: &Run<'_>) -> BTreeSet<String> {
         let (calls, mut written) = (&run.world.record.calls.raw, BTreeSet::new());
         for call in &calls[std::mem::replace(&mut self.seen, calls.len())..] {
+            if is_write(call) {
+                self.data_disks.entry(call.kind.to).and_modify(|has_changed| *has_changed = true);
+            }
             if is_redis(call) {
                 self.keys.add(call);
+            } else if is_write(call) && run.system.program(call.to).sqlite.is_some() {
+                let reads_sqlite = self.tables.iter().any(Table::is_sqlite);
+                written.insert(if reads_sqlite { SQLITE } else { target(call) }.into());
             } else if is_write(call) && run.system.program(call.to).dialect().is_some() {
                 written.insert(target(call).into());
             }

@@ -7,7 +7,8 @@ use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Request, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, ProgramId};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, placeholders};
-use splitbrain_stack_model::recipe::pair::Pair;
+use splitbrain_stack_model::protocol::Outcome;
+use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, Start};
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{Activity, BRIEF, service_calls};
@@ -15,11 +16,13 @@ use super::database::{Checkpoint, Database};
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
-use crate::races::points::is_write;
+use crate::races::limits::lowered;
+use crate::races::plan;
 use crate::races::step::Step;
 use crate::races::tables::Lines;
-use crate::races::trial::{A, Reply, Trials};
+use crate::races::trial::{A, Reply, Trial, Trials};
 use crate::races::vary::SERIAL;
+use crate::record::footprint::is_write;
 use crate::record::{Call, bare};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -45,6 +48,10 @@ pub(super) struct Driver<'r, 'a> {
     pub(super) rewinds: Rewinds,
     /// Whether source lines are recorded only during the trials that may be reported.
     pub(super) pauses_hooks: bool,
+    /// Whether a trial has left a service failing, so that the next one has to restart it.
+    pub(super) is_broken: bool,
+    /// A step whose limit the current trial has lowered, and its new request.
+    lowered: Option<(usize, Request)>,
     pub(super) requests: u32,
     pub(super) max_requests: u32,
     users: u64,
@@ -74,7 +81,8 @@ pub(super) struct User {
     /// The side decides which instance of a service gets the requests.
     pub(super) side: usize,
     /// The first ID and its label, for ordinary requests and for those with `once = true`.
-    blocks: [(u64, &'static str); 2],
+    pub(super) ids: (u64, &'static str),
+    login_ids: (u64, &'static str),
     pub(super) values: BTreeMap<String, Value>,
     cookies: CookieJar,
     pub(super) webhooks: Vec<RawRequest>,
@@ -83,15 +91,25 @@ pub(super) struct User {
 impl User {
     /// Whether it has gained no values or cookies since an earlier copy was made.
     pub(super) fn knows_only(&self, earlier: &Self) -> bool {
-        self.values == earlier.values && self.cookies.has_only_values_of(&earlier.cookies)
+        self.values == earlier.values && !self.has_new_cookie(earlier)
+    }
+
+    pub(super) fn has_new_cookie(&self, earlier: &Self) -> bool {
+        !self.cookies.has_only_values_of(&earlier.cookies)
     }
 
     /// Keeps this user's login, but takes over the other one's IDs.
     pub(super) fn join(&mut self, other: &Self, steps: &[Step]) {
-        (self.blocks[0], self.host) = (other.blocks[0], other.host);
-        for (name, _) in
-            steps.iter().filter(|it| !it.request.is_once).flat_map(|it| &it.request.captures)
-        {
+        self.ids = other.ids;
+        self.host = other.host;
+        for step in steps.iter().filter(|it| !it.request.is_once) {
+            self.copy_captures(other, &step.request);
+        }
+    }
+
+    /// Takes the values that another user has captured from a request.
+    pub(super) fn copy_captures(&mut self, other: &Self, request: &Request) {
+        for (name, _) in &request.captures {
             self.values.extend(other.values.get(name).map(|it| (name.clone(), it.clone())));
         }
     }
@@ -109,6 +127,8 @@ impl<'r, 'a> Driver<'r, 'a> {
             check_results: None,
             rewinds: Rewinds::default(),
             pauses_hooks: run.recipe.behavior().reports_first_trial,
+            is_broken: false,
+            lowered: None,
             requests: 0,
             max_requests: run.system.races.max_requests,
             users: 0,
@@ -127,7 +147,49 @@ impl<'r, 'a> Driver<'r, 'a> {
     }
 
     pub(super) fn names(&self, pair: &Pair) -> [String; 2] {
-        pair.steps.map(|it| self.steps[it].name.clone())
+        plan::names(&self.steps, pair)
+    }
+
+    /// Gets the system and its data ready for the users of a new trial.
+    pub(super) fn reset(&mut self, pair: &Pair) -> Result<(), Halt> {
+        self.wait_for_machines()?;
+        self.ids = Ids::default();
+        let was_edited =
+            std::mem::replace(&mut self.database.is_exhausted, pair.start.edits_rows());
+        if was_edited || pair.start.restores() {
+            self.restore()?;
+            self.settle(&[])?;
+        }
+        self.lowered = None;
+        if let Start::Lowered(Limit { place: LimitPlace::Field { step, pointer }, value }) =
+            &pair.start
+            && let Some(Step { request, .. }) = self.steps.get(*step)
+        {
+            self.lowered = Some((*step, lowered(request, pointer, *value)));
+        }
+        Ok(())
+    }
+
+    pub(super) fn wait_for_machines(&mut self) -> Result<(), Halt> {
+        if self.is_broken {
+            self.restart_services()?;
+        }
+        self.run.until(self.run.system.recovery, |run| run.world.unready_machine().is_none())?;
+        self.run.webhooks.kept = Some(Vec::new());
+        Ok(())
+    }
+
+    /// Starts the part of the log that a report may show.
+    pub(super) fn begin_trial(&mut self) -> Trial {
+        let start = self.run.world.record.entries.len();
+        self.run.trials += 1;
+        self.run.trial_start = Some(start);
+        Trial { number: self.run.trials, entries: start..start, ..Trial::default() }
+    }
+
+    pub(super) fn end_trial(&mut self, trial: &mut Trial) {
+        self.run.trial_start = None;
+        trial.entries.end = self.run.world.record.entries.len();
     }
 
     pub(super) fn new_user(&mut self, client: ProgramId, side: usize) -> User {
@@ -137,11 +199,11 @@ impl<'r, 'a> Driver<'r, 'a> {
         self.users += 1;
         let first = FIRST_ID + self.users * IDS_PER_USER;
         let labels = if side == A { ["", " at login"] } else { [" of B", " of B at login"] };
-        let blocks = [(first, labels[0]), (first + IDS_PER_USER - 2, labels[1])];
         User {
             host,
             side,
-            blocks,
+            ids: (first, labels[0]),
+            login_ids: (first + IDS_PER_USER - 2, labels[1]),
             values,
             cookies: CookieJar::new(self.run.system.behavior().http_style),
             webhooks: Vec::new(),
@@ -198,6 +260,8 @@ impl<'r, 'a> Driver<'r, 'a> {
             content: Some(Fact::read("", &response, &self.ids)),
             shape: shape(&response),
             is_allowed: request.allows(response.status),
+            is_page: response.header("content-type").is_some_and(|it| it.contains("html"))
+                && !response.body.is_empty(),
         };
         let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
         let uses = uses.chain(placeholders(&request.path));
@@ -243,7 +307,9 @@ impl<'r, 'a> Driver<'r, 'a> {
                 && !step.is_optional
                 && is_wanted(position, step)
             {
-                self.send(user, position, &step.request.clone())?;
+                let lowered = self.lowered.as_ref().filter(|(step, _)| *step == position);
+                let request = lowered.map_or(&step.request, |(_, request)| request).clone();
+                self.send(user, position, &request)?;
             }
         }
         Ok(())
@@ -271,7 +337,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         is_thorough: bool,
     ) -> Result<Vec<Fact>, Halt> {
         self.database.snapshot(self.run, is_thorough)?;
-        let (system, mut sent) = (self.run.system, Vec::new());
+        let system = self.run.system;
         let tables = self
             .database
             .tables
@@ -281,23 +347,20 @@ impl<'r, 'a> Driver<'r, 'a> {
         let mut facts = Vec::from_iter(
             tables.flat_map(|(table, before)| table.changes(system, before, &self.ids)),
         );
-        for (_, call) in
-            service_calls(self.run, first_call).filter(|it| is_write(it.1) && it.1.has_succeeded())
-        {
-            let Some(Builtin::Stub(stub)) = &system.program(call.to).builtin else { continue };
-            let (name, exchange) =
-                (call.kind.signature.to_string(), (&call.text, call.result_text()));
-            let is_replayed = stub.idempotency_key.is_some() && sent.contains(&exchange);
-            if !is_replayed && self.activity.is_work(call) && !system.races.ignores(&name) {
-                let body = sent_fields(call);
-                facts.push(Fact::new(
-                    FactKind::Called,
-                    &name,
-                    &body.unwrap_or_default(),
-                    &self.ids,
-                ));
+        for (id, call) in service_calls(self.run, first_call) {
+            let is_stub = matches!(system.program(call.to).builtin, Some(Builtin::Stub(_)));
+            // A call has its effect even if the response is lost.
+            let is_accepted =
+                call.response.as_ref().is_some_and(|it| it.outcome == Outcome::Success);
+            let is_new = is_accepted && !self.run.world.record.replayed.contains(&id);
+            if !(is_stub && is_write(call) && is_new && self.activity.is_work(call)) {
+                continue;
             }
-            sent.push(exchange);
+            let name = call.kind.signature.to_string();
+            if !system.races.ignores(&name) {
+                let body = sent_fields(call).unwrap_or_default();
+                facts.push(Fact::new(FactKind::Called, &name, &body, &self.ids));
+            }
         }
         Ok(facts)
     }
@@ -308,7 +371,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             return Some(value.clone());
         }
         let (name, offset) = placeholder.split_once('.').unwrap_or((placeholder, "0"));
-        let (first, label) = user.blocks[usize::from(request.is_once)];
+        let (first, label) = if request.is_once { user.login_ids } else { user.ids };
         let number = first + offset.parse::<u64>().ok()?;
         let value = match name {
             SERIAL => number.to_string().into(),

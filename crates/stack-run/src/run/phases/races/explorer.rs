@@ -7,11 +7,12 @@ use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Selection, Start, Suspect};
 
+use super::confirmation::try_alone;
 use super::driver::Driver;
 use super::pairs::{Found, PairTest, Round};
-use super::survey;
+use super::{days, survey};
 use crate::check::CHECK;
-use crate::check::race::{Harm, RACE_ERROR};
+use crate::check::race::{Harm, RACE_BURST, RACE_ERROR};
 use crate::races::shards::{self, Shard};
 use crate::races::trial::{A, PairOutcome, PairResult, Sighting};
 use crate::races::{explain, plan};
@@ -40,15 +41,27 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     let shard = own_shard(driver);
     driver.max_requests = shard.max_requests;
     // A retest of certain requests is the fallback for when a rewind has misled the trials.
-    driver.rewinds.is_enabled = driver.run.recipe.selection.requests.is_empty();
-    let planned = set_of(shard.pairs.iter().flat_map(|pair| pair.steps));
+    driver.rewinds.is_enabled =
+        driver.run.recipe.selection.requests.is_empty() && driver.database.data_disks.is_empty();
+    let overlaps = shard.pairs.iter().filter(|pair| !matches!(pair.kind, PairKind::Days(_)));
+    let planned = set_of(overlaps.flat_map(|pair| pair.steps));
     for pair in &shard.pairs {
         note_outcome(driver, pair, PairOutcome::Passed);
     }
 
-    let mut explorer = Explorer { queue: shard.pairs.into(), ..Explorer::default() };
-    let outcome = explorer.try_pairs(driver);
-    explorer.note_remaining(driver, outcome.is_ok());
+    // A lost connection or a burst may break a service for good, so those come last. They get a
+    // budget of their own, or a large system would never reach them.
+    let (disruptive, overlaps): (VecDeque<_>, _) =
+        shard.pairs.into_iter().partition(|pair| pair.kind.is_disruptive());
+    let mut explorer = Explorer::default();
+    let mut outcome = Ok(());
+    for pairs in [overlaps, disruptive] {
+        explorer.queue = pairs;
+        outcome = outcome.and_then(|()| explorer.try_pairs(driver));
+        explorer.note_remaining(driver, outcome.is_ok());
+        explorer.unfinished.clear();
+        driver.max_requests = driver.max_requests.max(driver.requests) + shard.max_requests / 4;
+    }
     for (position, step) in driver.steps.iter().enumerate() {
         if step.writes && planned.contains(&position) {
             let was_tried = driver.tried.contains(&position);
@@ -60,11 +73,18 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
 
 /// Plans all pairs, and returns those that the recipe selects.
 fn own_shard(driver: &mut Driver<'_, '_>) -> Shard {
+    let mut pairs = plan::pairs(driver.run.system, &driver.steps);
+    if driver.run.recipe.behavior().has_further_trials {
+        pairs.extend(days::plan(driver));
+    }
     let Driver { run, steps, totals, .. } = driver;
-    let Selection { shard, requests, known } = &run.recipe.selection;
-    let mut pairs = plan::pairs(run.system, steps);
+    let Selection { shard, requests, known, skips_bursts } = &run.recipe.selection;
+    if *skips_bursts {
+        totals.has_skipped_bursts = pairs.iter().any(|pair| pair.kind == PairKind::Burst);
+        pairs.retain(|pair| pair.kind != PairKind::Burst);
+    }
     if !requests.is_empty() {
-        pairs.retain(|pair| pair.steps.iter().any(|step| requests.contains(&steps[*step].name)));
+        pairs.retain(|pair| plan::names(steps, pair).iter().any(|name| requests.contains(name)));
     }
     pairs.retain(|pair| {
         let fingerprint = plan::fingerprint(run.system, steps, pair);
@@ -83,16 +103,22 @@ fn own_shard(driver: &mut Driver<'_, '_>) -> Shard {
 
 impl Explorer {
     fn try_pairs(&mut self, driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
-        while driver.has_budget() && driver.totals.suspects.len() < SUSPECTS_MAX {
+        while driver.totals.suspects.len() < SUSPECTS_MAX {
             let left = self.queue.len() + self.unfinished.len();
             (driver.run.environment.on_trials)(TrialNews::PairsLeft(left));
-            // A lost connection may break a service for good, so the retries come last.
-            let is_due =
-                |next: &mut Pair| next.kind != PairKind::Retry || self.unfinished.is_empty();
-            if let Some(pair) = self.queue.pop_front_if(is_due) {
+            // Days send hardly any requests, and leave the clocks far ahead.
+            let is_days = |pair: &Pair| matches!(pair.kind, PairKind::Days(_));
+            let has_budget = driver.has_budget();
+            let is_due = |pair: &Pair| match is_days(pair) {
+                true => !has_budget || self.unfinished.is_empty(),
+                false => has_budget,
+            };
+            if let Some(pair) =
+                self.queue.iter().position(is_due).and_then(|it| self.queue.remove(it))
+            {
                 self.current = Some(pair.clone());
                 self.start(driver, &pair)?;
-            } else if let Some(test) = self.unfinished.pop_front() {
+            } else if let Some(test) = self.unfinished.pop_front_if(|_| has_budget) {
                 self.current = Some(test.pair.clone());
                 self.resume(driver, test)?;
             } else {
@@ -124,6 +150,14 @@ impl Explorer {
             return Ok(());
         }
         self.started.push(pair.clone());
+        if let Some(found) = try_alone(driver, pair) {
+            self.report(
+                driver,
+                pair,
+                Round { found: Vec::from_iter(found?), has_broken_check: false },
+            );
+            return Ok(());
+        }
         driver.totals.has_started = true;
         let mut test = PairTest::new(driver, pair);
         let has_references = test.run_references(driver)?;
@@ -180,9 +214,7 @@ impl Explorer {
         for start in test.take_scarce_starts(driver)? {
             let is_same = |pair: &Pair| pair.steps == test.pair.steps && pair.start == start;
             if !self.started.iter().chain(&self.queue).any(is_same) {
-                let position =
-                    self.queue.iter().take_while(|pair| pair.kind != PairKind::Retry).count();
-                self.queue.insert(position, Pair { start, ..test.pair.clone() });
+                self.queue.push_back(Pair { start, ..test.pair.clone() });
             }
         }
         Ok(())
@@ -200,6 +232,7 @@ impl Explorer {
                 difference: None,
                 subjects: BTreeSet::new(),
                 harm: Harm::FailedCheck,
+                stands_alone: false,
                 is_rewound: false,
             };
             driver.totals.suspects.push(sighting.clone());
@@ -213,7 +246,7 @@ impl Explorer {
                 continue;
             }
             let suspects = &mut driver.totals.suspects;
-            suspects.retain(|old| old.suspect.pair != *pair || old.harm == Harm::RepeatedEffect);
+            suspects.retain(|old| old.suspect.pair != *pair || old.stands_alone);
             suspects.push(sighting.clone());
             self.known.push(sighting.clone());
             let run = unconfirmed_run(driver, &sighting.suspect, found);
@@ -242,12 +275,13 @@ impl Explorer {
 
 fn suspect(driver: &Driver<'_, '_>, pair: &Pair, schedule: usize) -> Suspect {
     let steps = plan::steps_under_test(driver.run.system, &driver.steps, pair);
+    let is_days = matches!(pair.kind, PairKind::Days(_));
     Suspect {
         pair: pair.clone(),
         requests: driver.names(pair),
         schedule,
         serial: BTreeMap::new(),
-        steps_needed: steps.iter().max().map(|last| last + 1),
+        steps_needed: steps.iter().max().filter(|_| !is_days).map(|last| last + 1),
     }
 }
 
@@ -262,7 +296,7 @@ fn sighting(
     let is_error = difference.id == RACE_ERROR;
     let subjects = match explain::conflict(record, trial) {
         Some(call) if is_error => [call.kind.signature.to_string()].into(),
-        _ if is_error => [RACE_ERROR.into()].into(),
+        _ if is_error || difference.id == RACE_BURST => [difference.id.into()].into(),
         _ => set_of(difference.subjects.iter().map(|(_, name)| name.clone())),
     };
     Sighting {
@@ -271,6 +305,7 @@ fn sighting(
         difference: (!has_broken_check).then(|| difference.fingerprint(trial)),
         subjects,
         harm: explain::harm(record, trial, difference),
+        stands_alone: explain::stands_alone(record, trial, difference),
         is_rewound: trial.is_rewound && !is_error,
     }
 }

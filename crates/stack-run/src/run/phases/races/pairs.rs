@@ -7,17 +7,16 @@ use splitbrain_stack_model::config::Rule;
 use splitbrain_stack_model::ids::CheckId;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Start, Suspect};
 
-use super::checks;
 use super::driver::Driver;
-use super::rewind;
-use super::trial::{OVER_A_SECOND, REPEATS_MAX, TrialRun};
+use super::trial::{OVER_A_SECOND, TrialRun};
+use super::{checks, rewind, scarcity};
 use crate::check::Failure;
-use crate::check::race::{Harm, RACE_ERROR};
+use crate::check::race::RACE_ERROR;
 use crate::races::compare::{Difference, References};
-use crate::races::explain::{conflict, harm};
-use crate::races::facts::{FactKind, shape};
-use crate::races::plan;
-use crate::races::points::{Footprint, is_write};
+use crate::races::cuts::cuts;
+use crate::races::explain::{conflict, stands_alone};
+use crate::races::facts::{Fact, FactKind, shape};
+use crate::races::gaps::Gap;
 use crate::races::sharing::shares_data;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::run::coordinator::Experiment;
@@ -60,7 +59,7 @@ pub(super) struct Found {
 /// What a few schedules have shown.
 #[derive(Default)]
 pub(super) struct Round {
-    /// The worst difference, after any that repeats a side effect.
+    /// The worst difference, after any that stands alone.
     pub(super) found: Vec<Found>,
     pub(super) has_broken_check: bool,
 }
@@ -92,6 +91,7 @@ impl PairTest {
             if !trial.has_succeeded(leader) {
                 let may_be_rejected = pair.kind.is_guess() && !trial.is_throttled();
                 self.is_remembered |= trial.is_rewound && !may_be_rejected;
+                note_second_user(driver, pair, false);
                 return Ok(false);
             }
         }
@@ -102,6 +102,11 @@ impl PairTest {
         let has_drifted = pair.start == Start::Current && (one != other || self.is_spoiled);
         if self.is_remembered || has_drifted {
             return Ok(false);
+        }
+        note_second_user(driver, pair, true);
+        if pair.kind == PairKind::Retry && driver.run.recipe.behavior().has_further_trials {
+            self.plan_cuts(driver);
+            return Ok(true);
         }
         let is_independent = self.is_independent(driver);
         let needs_both_orders = pair.kind != PairKind::Twice && !is_independent;
@@ -125,6 +130,16 @@ impl PairTest {
             self.usual_checks = after;
         }
         Ok(true)
+    }
+
+    fn plan_cuts(&mut self, driver: &mut Driver<'_, '_>) {
+        let step = &driver.steps[self.pair.steps[A]];
+        let (_, undisturbed) = &self.references.trials[1];
+        let (cuts, is_limited) =
+            cuts(driver.run.system, &driver.run.world.record, &step.request, undisturbed);
+        driver.totals.gaps.note(Gap::Cut, &step.name, !is_limited);
+        self.schedules =
+            cuts.into_iter().map(|cut| Schedule::Fail(cut.into())).enumerate().collect();
     }
 
     /// Whether two users only work on their own data, so that one overlap is enough.
@@ -185,8 +200,8 @@ impl PairTest {
         count: usize,
         round: &mut Round,
     ) -> Result<(), Halt> {
-        let before =
-            if self.rewinds { self.usual_checks.clone() } else { checks::results(driver)? };
+        let is_known = self.rewinds || self.checks.is_empty();
+        let before = if is_known { self.usual_checks.clone() } else { checks::results(driver)? };
         for _ in 0..count {
             let Some((position, schedule)) = self.schedules.pop_front() else { break };
             let trial = self.try_schedule(driver, &schedule)?;
@@ -198,9 +213,7 @@ impl PairTest {
             }
             if let Some(found) = self.confirm(driver, position, &schedule, &trial)? {
                 let record = &driver.run.world.record;
-                round.found.retain(|old| {
-                    harm(record, &old.trial, &old.difference) == Harm::RepeatedEffect
-                });
+                round.found.retain(|old| stands_alone(record, &old.trial, &old.difference));
                 round.found.push(found);
             }
             if self.is_remembered {
@@ -270,36 +283,12 @@ impl PairTest {
             return Ok(Vec::new());
         }
         let (Pair { kind, steps, start }, (_, serial)) = (&self.pair, &self.references.trials[1]);
-        let step = &driver.steps[steps[A]];
-        if !kind.has_two_orders()
-            || steps[A] != steps[B]
-            || !matches!(start, Start::Current | Start::Initial)
-            || !serial.has_succeeded(A)
-            || !serial.has_succeeded(B)
-        {
-            return Ok(Vec::new());
-        }
-        let counters = plan::counters(&driver.database.tables, step, &serial.facts);
-        let mut starts = Vec::from_iter(counters.into_iter().map(Start::LastOne));
-        let calls = serial.calls.iter().map(|it| &driver.run.world.record.calls[it.0]);
-        let reads = Vec::from_iter(calls.filter(|it| !is_write(it)));
-        let may_have_limit = if kind.has_two_users() {
-            // If all users share a small limit, earlier trials have already reached it.
-            let tables = Footprint::of(reads).touched;
-            let mut inserts = serial.facts.iter().filter(|it| it.subject.0 == FactKind::Inserted);
-            (kind, start) == (&PairKind::Users, &Start::Initial)
-                && inserts.any(|it| tables.contains(&it.subject.1))
-        } else {
-            !reads.is_empty()
-        };
-        let is_page_view = step.request.method == "GET" && step.webhook.is_none();
-        if starts.is_empty() && may_have_limit && !step.request.is_once && !is_page_view {
-            let accepted = TrialRun::new(driver, &self.pair)?.repeat(REPEATS_MAX)?;
-            let repeated =
-                if start.restores() { Start::RepeatedFromSetup } else { Start::Repeated };
-            starts.extend(accepted.filter(|it| *it > 1).map(|it| repeated(it - 1)));
-        }
-        Ok(starts)
+        let has_room = kind.has_two_orders()
+            && steps[A] == steps[B]
+            && matches!(start, Start::Current | Start::Initial)
+            && serial.has_succeeded(A)
+            && serial.has_succeeded(B);
+        if has_room { scarcity::starts(driver, &self.pair, serial) } else { Ok(Vec::new()) }
     }
 
     fn try_schedule(
@@ -348,7 +337,7 @@ impl PairTest {
         trial: &Trial,
     ) -> Result<Option<Found>, Halt> {
         let Some(original) = self.difference(trial) else {
-            self.note_two_winners(driver, trial);
+            self.note_oddities(driver, trial);
             return Ok(None);
         };
         let is_confirmation = driver.run.recipe.races != RaceRun::AllPairs;
@@ -362,13 +351,13 @@ impl PairTest {
             }
         }
         let Some(first) = self.difference(trial).filter(|_| !self.is_remembered) else {
-            self.note_two_winners(driver, trial);
+            self.note_oddities(driver, trial);
             return Ok(None);
         };
         let Some((again, repeated)) = self.repeat(driver, schedule, trial, &first)? else {
             return Ok(None);
         };
-        if first.id == RACE_ERROR {
+        if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
             self.schedules.clear();
         }
         self.has_differed = true;
@@ -414,12 +403,27 @@ impl PairTest {
         Ok(is_lasting.then_some((trial, difference)))
     }
 
-    fn note_two_winners(&self, driver: &mut Driver<'_, '_>, trial: &Trial) {
-        if !self.has_differed && !self.is_remembered && self.references.both_won(trial) {
-            let name = &driver.steps[self.pair.steps[A]].name;
-            driver.totals.notes.insert(format!(
-                "{name} succeeds twice at once, but not twice in a row. The rows are the same"
-            ));
+    /// Notes what is remarkable about a trial that has no finding.
+    fn note_oddities(&self, driver: &mut Driver<'_, '_>, trial: &Trial) {
+        if self.has_differed || self.is_remembered {
+            return;
+        }
+        let Driver { steps, totals, .. } = driver;
+        let name = &steps[self.pair.steps[A]].name;
+        totals.notes.extend(self.references.warning(trial, name));
+        if trial.cut.is_some() && trial.held.is_some() && trial.has_succeeded(A) {
+            totals.gaps.note(Gap::ReadBack, name, !trial.reads.is_empty());
+        }
+        if self.references.both_won(trial) {
+            let oddity = format!("{name} succeeds twice at once, but not twice in a row");
+            if trial.facts.iter().any(Fact::is_row) {
+                totals.notes.insert(format!("{oddity}. The rows are the same"));
+            } else {
+                totals.notes.insert(oddity);
+                totals
+                    .not_tested
+                    .insert(format!("what two such {name} requests store: no rows were seen"));
+            }
         }
     }
 
@@ -445,7 +449,10 @@ impl PairTest {
     }
 
     fn difference(&self, trial: &Trial) -> Option<Difference> {
-        self.references.compare(trial).filter(|it| !self.has_differed || it.id == RACE_ERROR)
+        let is_news = |it: &Difference| {
+            !self.has_differed || it.id == RACE_ERROR || is_worst_retry(trial, it)
+        };
+        self.references.compare(trial).filter(is_news)
     }
 
     fn broken_check(
@@ -453,6 +460,9 @@ impl PairTest {
         driver: &mut Driver<'_, '_>,
         before: &[Option<String>],
     ) -> Result<Option<CheckId>, Halt> {
+        if self.checks.is_empty() && driver.run.recipe.behavior().has_further_trials {
+            return Ok(None);
+        }
         let now = checks::results(driver)?;
         Ok(self.checks.iter().copied().find(|it| now[it.0].is_some() && now[it.0] != before[it.0]))
     }
@@ -464,7 +474,7 @@ impl PairTest {
         schedule: &Schedule,
         id: CheckId,
     ) -> Result<bool, Halt> {
-        driver.database.restore(driver.run)?;
+        driver.restore()?;
         // If its data cannot be restored, the references that it passed have to be enough.
         if checks::results(driver)?[id.0].is_some() {
             return Ok(true);
@@ -477,6 +487,16 @@ impl PairTest {
         }
         self.try_schedule(driver, schedule)?;
         Ok(checks::results(driver)?[id.0].is_some())
+    }
+}
+
+fn is_worst_retry(trial: &Trial, difference: &Difference) -> bool {
+    trial.cut.is_some() && difference.repeated_effect().is_some()
+}
+
+fn note_second_user(driver: &mut Driver<'_, '_>, pair: &Pair, is_accepted: bool) {
+    if pair.kind.shares_object() {
+        driver.totals.gaps.note(Gap::SharedObject, &driver.steps[pair.steps[A]].name, is_accepted);
     }
 }
 

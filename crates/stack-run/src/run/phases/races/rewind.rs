@@ -44,8 +44,9 @@ pub(super) fn is_possible(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
     let is_plain =
         |step: &usize| steps[*step].background.is_none() && steps[*step].webhook.is_none();
     let failures = rewinds.forbidden.iter().filter(|old| old.steps == pair.steps).count();
+    let fails_every_call = driver.run.recipe.behavior().has_further_trials;
     rewinds.is_enabled
-        && pair.kind.has_two_orders()
+        && (pair.kind.has_two_orders() || pair.kind == PairKind::Retry && fails_every_call)
         && (is_long || has_login)
         && pair.steps.iter().all(is_plain)
         && failures < FAILURES_MAX
@@ -79,7 +80,8 @@ pub(super) fn restore(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option
         return Ok(None);
     }
     // The budget decides how many pairs are tried, so it counts the requests that were avoided.
-    driver.requests += arrival.requests;
+    // The disruptive trials have a small budget of their own, which only counts real requests.
+    driver.requests += if pair.kind.is_disruptive() { 0 } else { arrival.requests };
     driver.ids = arrival.ids.clone();
     driver.check_results = None;
     let users = arrival.users.clone();

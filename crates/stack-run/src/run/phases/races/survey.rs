@@ -1,28 +1,27 @@
 //! Collects the clients' steps, and sends them for two users in turn to see what each one does.
 
+mod blind_spots;
+mod describe;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
-use splitbrain_check::show::visible::listed;
+use blind_spots::note_gaps;
+use describe::{describe, describe_resources};
 use splitbrain_core::DiskLoss;
-use splitbrain_stack_model::collect::{map_of, set_of};
+use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Request, Role};
-use splitbrain_stack_model::ids::{CallId, HostId, Side};
-use splitbrain_stack_model::messages::http::{Message, Reader};
-use splitbrain_stack_model::protocol::CallClass;
+use splitbrain_stack_model::ids::{HostId, Side};
+use splitbrain_stack_model::messages::http::Reader;
 use splitbrain_stack_model::recipe::pair::Suspect;
 use splitbrain_stack_model::time::SECOND;
 
 use super::activity::{BRIEF, service_calls};
 use super::driver::{Driver, User};
-use crate::races::points::{Footprint, is_redis, is_write};
 use crate::races::recording::{Recorded, request_list};
 use crate::races::step::Step;
-use crate::races::tables::{ROWS_MAX, Table};
 use crate::races::trial::A;
-use crate::races::vary::walk;
-use crate::record::Call;
+use crate::record::footprint::is_write;
 use crate::run::coordinator::Run;
 use crate::run::monitor::{SlowRequest, TrialNews};
 use crate::run::phases::startup::bring_up_all;
@@ -45,6 +44,9 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     // The trials send their requests from the clients' hosts.
     system.hosts_in(Role::Client).for_each(|it| driver.run.world.hosts[it].is_running = true);
     driver.database.open(driver.run)?;
+    if driver.run.recipe.behavior().has_further_trials {
+        driver.run.world.report_file_operations();
+    }
     driver.activity.learn(driver.run)?;
     let clients =
         Vec::from_iter(system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client));
@@ -63,7 +65,7 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     if clients.iter().any(|it| it.1.builtin.is_none()) {
         driver.activity.settle(driver.run, system.settle.max(driver.activity.longest_period()))?;
         driver.database.snapshot(driver.run, true)?;
-        driver.database.restore(driver.run)?;
+        driver.restore()?;
     }
     Ok(())
 }
@@ -185,59 +187,10 @@ fn send_step(
     let step = &mut driver.steps[position];
     (step.facts[pass], step.has_succeeded) = (facts, step.has_succeeded || reply.is_success());
     step.is_optional = (pass == 0 || step.is_optional) && !may_write && user.knows_only(&earlier);
+    step.sets_cookie |= user.has_new_cookie(&earlier);
     describe(driver, position, pass, id, &response);
+    describe_resources(driver, position, id);
     Ok(time)
-}
-
-fn describe(
-    driver: &mut Driver<'_, '_>,
-    position: usize,
-    pass: usize,
-    id: CallId,
-    response: &Message,
-) {
-    let Driver { run, steps, activity, database, .. } = driver;
-    let (system, step, request) = (run.system, &mut steps[position], &run.world.record.calls[id]);
-    let calls = service_calls(run, id.0)
-        .filter(|it| activity.is_work(it.1) || run.world.record.root(it.0) == id);
-    let calls = Vec::from_iter(calls.map(|it| it.1));
-    let Footprint { touched, written } = Footprint::of(calls.iter().copied());
-    step.footprint.touched.extend(touched);
-    step.footprint.written.extend(written);
-    step.calls = calls.len();
-    step.name = request.kind.signature.to_string();
-    step.duration = step.duration.max(request.ended.map_or(0, |it| it - request.sent));
-    step.returns_json = serde_json::from_slice::<Value>(&response.body).is_ok();
-    // A read may fill a cache, and a write may go to storage that the traffic does not show.
-    let is_stored = |call: &&Call| {
-        call.class == CallClass::Opaque || is_write(call) && !database.is_bookkeeping(call)
-    };
-    step.writes |= !step.facts[pass].is_empty()
-        || is_write(request) && (calls.is_empty() || calls.iter().any(is_stored));
-    step.writes_logs |= is_write(request) && !step.footprint.written.is_empty();
-    step.reads_replica |= calls.iter().any(|it| system.replication.is_replica(it.to));
-    let commits =
-        calls.iter().filter(|it| it.class == CallClass::Write && Some(it.sent) <= request.ended);
-    step.commits_twice |= commits.count() > 1;
-    let keys = calls.iter().filter(|it| is_redis(it)).map(|it| it.resource.name().to_owned());
-    step.shared_keys = keys.filter(|it| pass == 0 || step.shared_keys.contains(it)).collect();
-    step.background = step
-        .background
-        .take()
-        .into_iter()
-        .chain(activity.background(run, id))
-        .max_by_key(|it| it.quiet);
-    let stub_calls = calls.iter().filter(|it| pass == 0 && system.program(it.to).builtin.is_some());
-    for body in stub_calls.filter_map(|it| it.response_json()) {
-        walk(&body, "", &mut |pointer, value| {
-            let captures = step
-                .request
-                .captures
-                .iter()
-                .filter(|it| response.field(&it.1).as_ref() == Some(value));
-            step.from_stub.extend(captures.map(|it| (it.0.clone(), pointer.into())));
-        });
-    }
 }
 
 fn note_slow_request(driver: &Driver<'_, '_>, times: &[(usize, Duration)]) {
@@ -251,39 +204,4 @@ fn note_slow_request(driver: &Driver<'_, '_>, times: &[(usize, Duration)]) {
     driver.run.world.record.secrets.hide(&mut name);
     let request = SlowRequest { name, time, total };
     (driver.run.environment.on_trials)(TrialNews::Slow(request));
-}
-
-fn note_gaps(driver: &mut Driver<'_, '_>) {
-    let Driver { run, steps, database, totals, .. } = driver;
-    let written = set_of(steps.iter().flat_map(|it| &it.footprint.written));
-    let skipped = database.tables.iter().filter(|it| {
-        !it.is_compared && written.contains(&it.name) && !run.system.races.ignores(&it.name)
-    });
-    let (large, logs): (Vec<_>, Vec<_>) = skipped.partition(|it| it.rows.len() > ROWS_MAX);
-    for (tables, why) in [
-        (large, "tables with over 5,000 rows are not compared"),
-        (logs, "to compare a log or session table, add it to `include` under [races]"),
-    ] {
-        let names = listed(&Vec::from_iter(tables.iter().map(|it| &it.name)));
-        totals.not_tested.extend((!tables.is_empty()).then(|| format!("races in {names}: {why}")));
-    }
-    for name in
-        run.system.races.unmatched(&Vec::from_iter(database.tables.iter().flat_map(Table::names)))
-    {
-        totals.notes.insert(format!("{name:?} under [races] matches no table or column"));
-    }
-    let unseen = steps.iter().filter(|step| {
-        step.writes
-            && step.has_succeeded
-            && step.facts.iter().all(Vec::is_empty)
-            && !database.tables.iter().any(|it| step.footprint.written.contains(&it.name))
-            && !steps.iter().any(|it| it.returns_json && it.observes(step))
-    });
-    let names = listed(&Vec::from_iter(set_of(unseen.map(|it| &it.name))));
-    let gap = format!(
-        "races in the data of {names}: it is not in PostgreSQL or MySQL, and no request reads it back as JSON"
-    );
-    totals.not_tested.extend((!names.is_empty()).then_some(gap));
-    let repeated = steps.iter().filter(|it| it.has_succeeded || it.expects_rejection());
-    totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
 }

@@ -4,13 +4,13 @@ mod schedules;
 
 use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::ids::ConnectionId;
-use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
+use splitbrain_stack_model::recipe::pair::{Pair, PairKind};
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{LONG_WAIT, service_calls};
 use super::driver::{Driver, User};
 use super::rewind;
-use crate::races::facts::{Fact, FactKind, Ids};
+use crate::races::facts::{Fact, FactKind};
 use crate::races::plan::later_reads;
 use crate::races::tables::Lines;
 use crate::races::trial::{A, B, Schedule, Trial};
@@ -40,7 +40,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         may_rewind: bool,
     ) -> Result<Self, Halt> {
         if may_rewind {
-            wait_for_machines(driver)?;
+            driver.wait_for_machines()?;
             if let Some(users) = rewind::restore(driver, pair)? {
                 let mut run = Self::with_users(driver, pair, users);
                 run.trial.is_rewound = true;
@@ -50,8 +50,11 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         let requests_before = driver.requests;
         let mut run = Self::new(driver, pair)?;
         run.repeat(pair.start.repetitions())?;
-        if let Start::LastOne(counter) = &pair.start {
-            run.is_ready = run.driver.database.exhaust(run.driver.run, counter)?;
+        if pair.start.edits_rows() {
+            run.is_ready = match run.driver.database.edit_for(&pair.start) {
+                Some((server, sql)) => run.driver.execute(server, &sql)?,
+                None => false,
+            };
         }
         if may_rewind && run.is_ready {
             let requests = run.driver.requests - requests_before;
@@ -62,27 +65,12 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
 
     /// Brings new users to the point at which they send the pair.
     pub(super) fn new(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair) -> Result<Self, Halt> {
-        wait_for_machines(driver)?;
-        driver.ids = Ids::default();
-        let is_scarce = matches!(pair.start, Start::LastOne(_));
-        if std::mem::replace(&mut driver.database.is_exhausted, is_scarce) || pair.start.restores()
-        {
-            driver.database.restore(driver.run)?;
-            driver.settle(&[])?;
-        }
-        let mut first = driver.new_user(driver.steps[pair.steps[A]].client, A);
-        driver.send_steps(&mut first, |at, _| at < pair.steps[A])?;
+        driver.reset(pair)?;
+        let first = driver.arrive(pair.steps[A], A)?;
         let mut second = first.clone();
         second.side = B;
         if pair.kind.has_two_users() {
-            let joins = pair.kind == PairKind::SameObject;
-            second = driver.new_user(driver.steps[pair.steps[B]].client, B);
-            driver.send_steps(&mut second, |at, step| {
-                at < pair.steps[B] && (!joins || step.request.is_once)
-            })?;
-            if joins {
-                second.join(&first, &driver.steps);
-            }
+            second = driver.another_user(pair, &first, B)?;
         }
         Ok(Self::with_users(driver, pair, [first, second]))
     }
@@ -103,8 +91,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         for done in 0..times.min(REPEATS_MAX) {
             let request = self.variant(A, done + 2);
             let result = if self.pair.kind.has_two_users() {
-                let mut other = self.driver.new_user(self.driver.steps[step].client, A);
-                self.driver.send_steps(&mut other, |at, _| at < step)?;
+                let mut other = self.driver.another_user(self.pair, &self.users[A], A)?;
                 self.driver.send(&mut other, step, &request)?
             } else {
                 self.driver.send(&mut self.users[A], step, &request)?
@@ -129,19 +116,17 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             return Ok(self);
         }
         self.before = self.driver.database.snapshot(self.driver.run, false)?;
-        let record = &self.driver.run.world.record;
-        (self.first_call, self.trial.entries.start) = (record.calls.len(), record.entries.len());
-        self.driver.run.trials += 1;
-        self.driver.run.trial_start = Some(self.trial.entries.start);
-        self.trial.number = self.driver.run.trials;
+        self.first_call = self.driver.run.world.record.calls.len();
+        self.trial = Trial { is_rewound: self.trial.is_rewound, ..self.driver.begin_trial() };
         self.follow(schedule)?;
         self.release();
         self.driver.settle(&self.pair.steps)?;
         self.attribute_calls();
         self.trial.facts.extend(self.driver.facts(&self.before, self.first_call, false)?);
         self.read()?;
-        self.driver.run.trial_start = None;
-        self.trial.entries.end = self.driver.run.world.record.entries.len();
+        self.driver.end_trial(&mut self.trial);
+        self.driver.totals.has_compared_data |= !self.trial.facts.is_empty();
+        self.note_breakage();
         Ok(self)
     }
 
@@ -149,7 +134,10 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
     pub(super) fn much_later(&mut self) -> Result<Trial, Halt> {
         let has_background =
             self.pair.steps.iter().any(|it| self.driver.steps[*it].background.is_some());
-        let was_rejected = self.pair.kind == PairKind::Retry && !self.trial.has_succeeded(B);
+        let is_retried = self.pair.kind == PairKind::Retry && self.trial.replies[B].is_some();
+        let was_rejected = is_retried && !self.trial.has_succeeded(B);
+        // A service that has done without a call may make up for it later.
+        let has_background = has_background || self.trial.cut.is_some() && !is_retried;
         let wait =
             if has_background || was_rejected { LONG_WAIT } else { self.driver.run.system.settle };
         self.driver.activity.settle(self.driver.run, wait)?;
@@ -165,6 +153,14 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             trial.facts.append(&mut self.trial.facts);
         }
         Ok(trial)
+    }
+
+    /// A service that never reconnects would spoil further trials. Runs with faults report it.
+    fn note_breakage(&mut self) {
+        let last = self.trial.replies.iter().flatten().next_back();
+        let mut replies = last.into_iter().chain(self.trial.reads.values());
+        self.driver.is_broken |=
+            self.trial.cut.is_some() && replies.any(|reply| !(200..500).contains(&reply.status));
     }
 
     fn variant(&self, side: usize, nth: u64) -> Request {
@@ -236,10 +232,4 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         }
         Ok(())
     }
-}
-
-fn wait_for_machines(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
-    driver.run.until(driver.run.system.recovery, |run| run.world.unready_machine().is_none())?;
-    driver.run.webhooks.kept = Some(Vec::new());
-    Ok(())
 }

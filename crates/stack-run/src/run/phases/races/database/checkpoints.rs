@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_stack_model::ids::ProgramId;
 
 use super::Database;
-use crate::races::points::ANYTHING;
 use crate::races::tables::{Lines, ROWS_MAX, Table};
+use crate::record::footprint::ANYTHING;
 use crate::run::coordinator::Run;
 use crate::run::phases::races::redis::SavedKeys;
 use crate::run::result::Halt;
@@ -61,6 +61,9 @@ impl Database {
         let mut tables = BTreeMap::new();
         let mut scripts = BTreeMap::<_, String>::new();
         for position in 0..self.tables.len() {
+            if self.tables[position].is_sqlite() {
+                continue;
+            }
             if !self.tables[position].is_compared && !self.is_small_and_written(run, position)? {
                 continue;
             }

@@ -6,7 +6,7 @@ use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::{OVER_A_SECOND, TrialRun};
-use crate::races::points::Point;
+use crate::races::points::{Cut, Moment, Point};
 use crate::races::trial::{A, B, Schedule};
 use crate::record::{CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
@@ -74,6 +74,13 @@ impl TrialRun<'_, '_, '_> {
                 self.driver.send_steps(&mut self.users[A], |at, _| at > own && at - own >= split)
             }
             Schedule::Cut(ref point) => self.cut(point),
+            Schedule::Fail(ref cut) => {
+                self.trial.cut = Some(Cut::clone(cut));
+                self.cut(&cut.point)?;
+                // A queue retries a job after a pause.
+                let pause = if cut.moment == Moment::Background { LONG_WAIT } else { 0 };
+                self.driver.activity.settle(self.driver.run, pause)
+            }
         }
     }
 

@@ -1,0 +1,136 @@
+//! Chooses the calls of a request that fail, one in each trial.
+//!
+//! If the client gets an error, it retries. `retries` then judges the result.
+
+use std::collections::BTreeSet;
+
+use splitbrain_core::SharedSort;
+use splitbrain_stack_model::collect::set_of;
+use splitbrain_stack_model::config::{Request, System};
+use splitbrain_stack_model::ids::{CallId, Side};
+use splitbrain_stack_model::messages::http::Body;
+use splitbrain_stack_model::protocol::{CallClass, Flow};
+use splitbrain_stack_model::recipe::fault::FaultKind;
+
+use super::effects::{is_side_effect, must_not_repeat};
+use super::points::{Cut, Moment, point_at};
+use super::trial::{A, Trial};
+use super::vary::walk;
+use crate::record::footprint::is_write;
+use crate::record::{Call, Record};
+
+/// The cuts that a request gets, and whether `survives` has ruled out any others. `undisturbed` is
+/// a trial that has sent it once.
+pub(crate) fn cuts(
+    system: &System,
+    record: &Record,
+    request: &Request,
+    undisturbed: &Trial,
+) -> (Vec<Cut>, bool) {
+    let all = Vec::from_iter(undisturbed.calls.iter().map(|(id, _)| *id));
+    let own = undisturbed.calls_of(Some(A));
+    let effects = all.iter().map(|id| &record.calls[*id]).filter(|it| is_side_effect(system, it));
+    let has_key = has_idempotency_key(request);
+    let has_own_id = has_key || request.uses.iter().any(|name| name == "uuid");
+    let once = effects.clone().filter(|call| has_own_id || must_not_repeat(system, call));
+    let once = set_of(once.map(|call| call.kind.signature.to_string()));
+
+    let mut places = foreground(system, record, &own);
+    places.extend(background(system, record, &undisturbed.calls_of(None)));
+    if let Some((id, _)) = undisturbed.requests.first()
+        && (has_key || effects.count() > 0)
+    {
+        places.push((Moment::Response, *id, Side::Callee));
+    }
+    places.shared_sort_by_key(|(moment, id, _)| (*moment, !is_write(&record.calls[*id])));
+
+    let count = places.len();
+    places.retain(|(_, id, _)| is_survived(system, &record.calls[*id]));
+    let is_limited = places.len() < count;
+    let cuts = places.into_iter().map(|(moment, id, sender)| {
+        let point = match all.iter().position(|other| *other == id) {
+            Some(position) => point_at(record, &all, position, sender),
+            None => point_at(record, &[id], 0, sender),
+        };
+        Cut { point, moment, once: once.clone(), has_key }
+    });
+    (cuts.collect(), is_limited)
+}
+
+/// A moment, a call, and the side whose message is lost.
+type Place = (Moment, CallId, Side);
+
+/// Each commit, each stub's response, and the first call of every other kind.
+fn foreground(system: &System, record: &Record, ids: &[CallId]) -> Vec<Place> {
+    let mut places = Vec::new();
+    let mut kinds = BTreeSet::new();
+    let mut has_committed = false;
+    let mut has_effect = false;
+    for &id in ids {
+        let call = &record.calls[id];
+        let is_commit = call.class == CallClass::Write;
+        let moment = if has_effect && is_commit {
+            Moment::AfterEffect
+        } else if has_committed {
+            Moment::AfterCommit
+        } else {
+            Moment::Early
+        };
+        if (kinds.insert(&call.kind) || is_commit) && can_fail(call) {
+            places.push((moment, id, Side::Caller));
+        }
+        if is_side_effect(system, call) {
+            places.push((Moment::Acceptance, id, Side::Callee));
+            has_effect = true;
+        }
+        has_committed |= is_commit;
+    }
+    places
+}
+
+/// The calls after a job's first side effect. A job that delivers at least once cannot help
+/// repeating an email if it fails to record it, so those calls are spared.
+fn background(system: &System, record: &Record, ids: &[CallId]) -> Vec<Place> {
+    let mut places = Vec::new();
+    let mut has_effect = false;
+    let mut is_recording = false;
+    for &id in ids {
+        let call = &record.calls[id];
+        let is_storage = system.program(call.to).preset.is_some() || call.is_file_operation();
+        let matters = is_write(call) || !is_storage;
+        let is_spared = is_recording && is_storage;
+        if has_effect && matters && !is_spared && can_fail(call) {
+            places.push((Moment::Background, id, Side::Caller));
+        }
+        if is_side_effect(system, call) {
+            has_effect = true;
+            is_recording = !must_not_repeat(system, call);
+            places.extend((!is_recording).then_some((Moment::Background, id, Side::Callee)));
+        } else if is_storage && call.class == CallClass::Write {
+            is_recording = false;
+        }
+    }
+    places
+}
+
+/// A plain write that fails leaves its file empty, and no service could go on from there.
+fn can_fail(call: &Call) -> bool {
+    if call.is_file_operation() {
+        return is_write(call) && call.kind.signature.verb != "write";
+    }
+    !call.is_blocking && call.flow != Flow::Delivery
+}
+
+fn is_survived(system: &System, call: &Call) -> bool {
+    let fault = if call.is_file_operation() { FaultKind::DiskFull } else { FaultKind::Reset };
+    [call.from, call.to].iter().all(|host| system.program(*host).survives.contains(&fault))
+}
+
+fn has_idempotency_key(request: &Request) -> bool {
+    let is_key = |name: &str| name.to_ascii_lowercase().contains("idempotency");
+    let mut has_key = request.content.headers.iter().any(|(name, _)| is_key(name));
+    if let Some(fields) = request.content.body.as_ref().and_then(Body::fields) {
+        walk(&fields, "", &mut |pointer, _| has_key |= is_key(pointer));
+    }
+    has_key
+}

@@ -1,0 +1,78 @@
+//! Says what a call to a stub does in the real world, and whether it may ever be repeated.
+
+use splitbrain_stack_model::config::{Builtin, System};
+use splitbrain_stack_model::messages::mail::SEND;
+
+use crate::record::Call;
+use crate::record::footprint::is_write;
+use crate::record::snapshot::words;
+
+/// What a stub's route does, as far as its name tells.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SideEffect {
+    Charge,
+    Refund,
+    Transfer,
+    Email,
+    /// It undoes an earlier call.
+    Cancellation,
+    /// HTTP defines its method as idempotent.
+    Idempotent,
+    Other,
+}
+
+impl SideEffect {
+    /// `name` is that of a call, such as `POST /v1/charges`.
+    pub(crate) fn of(name: &str) -> Self {
+        let words = words(name);
+        let has =
+            |stems: &[&str]| words.iter().any(|word| stems.contains(&word.trim_end_matches('s')));
+        if name.starts_with("DELETE ") || has(&["cancel", "reversal", "reverse", "void"]) {
+            Self::Cancellation
+        } else if name.starts_with("PUT ") {
+            Self::Idempotent
+        } else if has(&["refund"]) {
+            Self::Refund
+        } else if has(&["payout", "transfer"]) {
+            Self::Transfer
+        } else if has(&["capture", "charge", "pay", "payment"]) {
+            Self::Charge
+        } else if name == SEND || has(&["email", "mail"]) {
+            Self::Email
+        } else {
+            Self::Other
+        }
+    }
+
+    /// The harm of making a call twice.
+    pub(crate) fn repetition(name: &str) -> String {
+        match Self::of(name) {
+            Self::Charge => "the card is charged twice".into(),
+            Self::Refund => "the refund is paid twice".into(),
+            Self::Transfer => "the money is sent twice".into(),
+            Self::Email => "the email is sent twice".into(),
+            Self::Cancellation | Self::Idempotent | Self::Other => {
+                format!("{name} is called twice")
+            }
+        }
+    }
+}
+
+/// Whether a call writes to a stub, in a way that has an effect each time.
+pub(crate) fn is_side_effect(system: &System, call: &Call) -> bool {
+    let name = call.kind.signature.to_string();
+    let is_idempotent =
+        matches!(SideEffect::of(&name), SideEffect::Cancellation | SideEffect::Idempotent);
+    matches!(system.program(call.to).builtin, Some(Builtin::Stub(_)))
+        && is_write(call)
+        && !is_idempotent
+        && !system.races.ignores(&name)
+}
+
+/// Whether a side effect moves money, or its provider offers a way to make it happen only once.
+pub(crate) fn must_not_repeat(system: &System, call: &Call) -> bool {
+    let Some(Builtin::Stub(stub)) = &system.program(call.to).builtin else { return false };
+    let effect = SideEffect::of(&call.kind.signature.to_string());
+    stub.idempotency_key.is_some()
+        || matches!(effect, SideEffect::Charge | SideEffect::Refund | SideEffect::Transfer)
+}

@@ -1,0 +1,156 @@
+//! Judges a trial in which one call of a request has failed.
+//!
+//! RULES       1. A side effect must not happen twice, if the service could have avoided that.
+//!             2. After an error and a retry, the rows must be those of sending the request once or
+//!                twice, unless the service has recorded the failure.
+//!             3. After a 2xx, later reads must return what they do without the failure.
+
+use super::compare::{Difference, References, contrast};
+use super::effects::SideEffect;
+use super::facts::{Fact, FactKind, Subject};
+use super::mask::{View, differing};
+use super::points::{Cut, Moment};
+use super::trial::{A, B, Schedule, Trial};
+use crate::check::race::{RACE_RETRY, RACE_SUCCESS};
+
+const ONCE: Schedule = Schedule::Only([true, false]);
+const WITHOUT_FAULT: &str = "undisturbed";
+
+impl References {
+    pub(super) fn compare_cut(&self, trial: &Trial, cut: &Cut) -> Option<Difference> {
+        trial.held.as_ref()?;
+        let was_retried = trial.replies[B].is_some();
+        let mut difference = self.repeated_effect(trial, cut).or_else(|| match cut.moment {
+            Moment::Background => None,
+            _ if !was_retried => self.false_success(trial),
+            Moment::AfterEffect | Moment::AfterCommit => self.half_done(trial, cut),
+            Moment::Response if cut.has_key => self.half_done(trial, cut),
+            Moment::Acceptance | Moment::Response | Moment::Early => None,
+        })?;
+        difference.contrasts.iter_mut().for_each(|it| it.label = WITHOUT_FAULT);
+        Some(difference)
+    }
+
+    /// What is worth knowing about a cut that has broken no rule. `name` is that of its request.
+    pub(crate) fn warning(&self, trial: &Trial, name: &str) -> Option<String> {
+        let cut = trial.cut.as_ref().filter(|_| trial.held.is_some())?;
+        let (actual, once) = self.with_once(trial)?;
+        if let Some((_, effect)) = repetitions(&actual, &once).first() {
+            let cause = match cut.moment {
+                Moment::Acceptance => "loses the provider's response",
+                _ => "is retried",
+            };
+            return Some(format!("{} if {name} {cause}", SideEffect::repetition(effect)));
+        }
+        let is_silent = trial.has_succeeded(B) && !trial.facts.iter().any(Fact::records_failure);
+        let mut lost =
+            once.keys().filter(|it| it.0 == FactKind::Called && !actual.contains_key(it));
+        let (_, effect) = lost.next().filter(|_| is_silent)?;
+        Some(format!("a retry of {name} succeeds, but never makes up for its failed {effect}"))
+    }
+
+    /// The trial's facts, and those of the first undisturbed request.
+    fn with_once(&self, trial: &Trial) -> Option<(View, View)> {
+        let mask = self.mask();
+        Some((mask.view(&trial.facts), mask.view(&self.undisturbed().next()?.facts)))
+    }
+
+    fn undisturbed(&self) -> impl Iterator<Item = &Trial> {
+        self.trials.iter().filter(|(schedule, _)| *schedule == ONCE).map(|(_, trial)| trial)
+    }
+
+    fn repeated_effect(&self, trial: &Trial, cut: &Cut) -> Option<Difference> {
+        let (actual, once) = self.with_once(trial)?;
+        let mask = self.mask();
+        let is_normal = |subject: &Subject| {
+            let views = self.undisturbed().map(|reference| mask.view(&reference.facts));
+            views.into_iter().any(|view| view.get(subject) == actual.get(subject))
+        };
+        // An endpoint such as "resend the code" is meant to have its effect each time.
+        let is_like_two_requests = self.trials.iter().any(|(schedule, twice)| {
+            let differences = differing(&actual, &mask.view(&twice.facts));
+            *schedule == Schedule::Serial(A) && differences.iter().all(|it| it.0 == FactKind::Read)
+        });
+        let could_know = !matches!(cut.moment, Moment::Acceptance | Moment::Response);
+        let is_avoidable = could_know && !is_like_two_requests;
+        let mut subjects = repetitions(&actual, &once);
+        subjects.retain(|it| !is_normal(it) && (is_avoidable || cut.once.contains(&it.1)));
+        subjects.first()?;
+        Some(Difference {
+            id: RACE_RETRY,
+            contrasts: subjects.iter().map(|it| contrast(it, &actual, &once)).collect(),
+            surplus: subjects.iter().cloned().collect(),
+            subjects,
+            ..Difference::default()
+        })
+    }
+
+    fn half_done(&self, trial: &Trial, cut: &Cut) -> Option<Difference> {
+        let is_reported =
+            trial.replies[B].as_ref().is_some_and(|it| (400..500).contains(&it.status));
+        if is_reported && trial.facts.iter().any(|fact| fact.is_row() && fact.records_failure()) {
+            return None;
+        }
+        // A failed attempt may keep a row of its own.
+        let mut trial = trial.clone();
+        let is_usual = |fact: &Fact| {
+            let mut facts = self.undisturbed().flat_map(|reference| &reference.facts);
+            facts.any(|usual| usual.subject == fact.subject && usual.records_failure())
+        };
+        trial.facts.retain(|fact| {
+            fact.subject.0 != FactKind::Inserted || !fact.records_failure() || is_usual(fact)
+        });
+        let mut trials = self.trials.clone();
+        trials.retain(|(schedule, _)| !cut.has_key || *schedule != Schedule::Serial(A));
+        Self { kind: self.kind.clone(), trials }.compare_results(&trial)
+    }
+
+    fn false_success(&self, trial: &Trial) -> Option<Difference> {
+        let reply = trial.replies[A].as_ref().filter(|it| (200..300).contains(&it.status))?;
+        let usual = self.undisturbed().next()?;
+        let usual_reply = usual.replies[A].as_ref()?;
+        let failures = |trial: &Trial| {
+            let content = trial.replies[A].iter().flat_map(|it| &it.content);
+            trial.facts.iter().chain(content).filter(|fact| fact.records_failure()).count()
+        };
+        // A page may show an error despite its status.
+        if reply.is_page || reply.shape != usual_reply.shape || failures(trial) > failures(usual) {
+            return None;
+        }
+        let mask = self.mask();
+        let actual = mask.view(&trial.facts);
+        let has_no_rows = !trial.facts.iter().any(Fact::is_row);
+        let differences = self.undisturbed().map(|reference| {
+            let expected = mask.view(&reference.facts);
+            let mut subjects = Vec::from_iter(differing(&actual, &expected));
+            subjects.retain(|(kind, _)| {
+                *kind == FactKind::Read || has_no_rows && *kind <= FactKind::Deleted
+            });
+            subjects.reverse();
+            (subjects, expected)
+        });
+        let (subjects, expected) = differences.min_by_key(|(subjects, _)| subjects.len())?;
+        subjects.first()?;
+        let contrasts = subjects.iter().map(|it| contrast(it, &actual, &expected)).collect();
+        Some(Difference { id: RACE_SUCCESS, contrasts, subjects, ..Difference::default() })
+    }
+}
+
+/// The side effects that happened more often than in one request, and were not undone.
+fn repetitions(actual: &View, once: &View) -> Vec<Subject> {
+    let calls = || actual.iter().filter(|((kind, _), _)| *kind == FactKind::Called);
+    let is_undone = calls().any(|(subject @ (_, name), _)| {
+        let undoes = matches!(SideEffect::of(name), SideEffect::Cancellation | SideEffect::Refund);
+        undoes && !once.contains_key(subject)
+    });
+    let repeated = calls().filter(|(subject @ (_, name), all)| {
+        let Some(usual) = once.get(subject) else { return false };
+        let count = |calls: &[_], call| calls.iter().filter(|other| *other == call).count();
+        let is_idempotent =
+            matches!(SideEffect::of(name), SideEffect::Cancellation | SideEffect::Idempotent);
+        !is_undone
+            && !is_idempotent
+            && usual.iter().any(|call| count(all, call) > count(usual, call))
+    });
+    repeated.map(|(subject, _)| subject.clone()).collect()
+}

@@ -1,0 +1,228 @@
+//! Lets days pass after one visit, across a clock change, and watches the scheduled jobs.
+//!
+//! A job may skip Sundays on purpose, and that is when clocks change. So an anomaly only counts if
+//! the same days of the following week don't have it.
+
+use splitbrain_stack_model::config::Role;
+use splitbrain_stack_model::protocol::CallClass;
+use splitbrain_stack_model::recipe::pair::{ClockChange, Pair, PairKind, Start};
+use splitbrain_stack_model::time::SECOND;
+
+use super::driver::Driver;
+use super::pairs::Found;
+use crate::backend::{Doze, Signal};
+use crate::check::race::{Contrast, DAILY_JOB};
+use crate::races::calendar::{DAY, Signs, local_time};
+use crate::races::compare::Difference;
+use crate::races::daily::{self, Anomaly, HOUR, Job};
+use crate::races::effects::SideEffect;
+use crate::races::facts::FactKind;
+use crate::races::trial::{A, Trial};
+use crate::run::coordinator::Experiment;
+use crate::run::result::Halt;
+
+const DAYS_BEFORE: u64 = 3;
+const DAYS_AFTER: u64 = 2;
+/// A service that polls more often makes the days too expensive to try without being asked.
+const CHEAP_PERIOD: u64 = 10 * SECOND;
+const CALLS_MAX: usize = 150_000;
+/// How many calls of each run a report shows.
+const CALLS_SHOWN: usize = 2;
+
+/// The days that one trial has simulated.
+struct Days {
+    trial: Trial,
+    jobs: Vec<Job>,
+    /// In the run's time, when the clocks changed and when the days ended.
+    change: u64,
+    end: u64,
+}
+
+/// A pair for each clock change, if the system seems to have a scheduler. Notes what is left out.
+pub(super) fn plan(driver: &mut Driver<'_, '_>) -> Vec<Pair> {
+    let Driver { run, steps, activity, totals, .. } = driver;
+    let system = run.system;
+    if system.races.days == Some(false) || steps.is_empty() {
+        return Vec::new();
+    }
+    let signs = Signs::find(system);
+    let record = &run.world.record;
+    let services = || system.programs.iter_enumerated().filter(|(_, program)| program.is_service());
+    let has_idle_worker = services().any(|(id, program)| {
+        let mut calls = record.calls.iter().filter(|call| call.class > CallClass::Control);
+        !program.listens && !calls.any(|call| call.kind.from == id)
+    });
+    let has_unused_stub = record.called_stubs(system).len() < system.stubs().count();
+    let shortest_period = activity.shortest_period();
+    let has_timers = has_unused_stub || shortest_period.is_some();
+    let is_asked_for = system.races.days == Some(true);
+    if !(is_asked_for || signs.has_scheduler || has_idle_worker || signs.has_zone() && has_timers) {
+        return Vec::new();
+    }
+
+    let now = system.unix_time(0);
+    let mut changes = signs.clock_changes(now);
+    let has_copies = services().any(|(_, program)| program.hosts.len() > 1);
+    let is_promising = !changes.is_empty() || has_idle_worker || has_copies && has_unused_stub;
+    let is_cheap = shortest_period.is_none_or(|period| period >= CHEAP_PERIOD);
+    if !(is_asked_for || is_promising && is_cheap) {
+        totals
+            .not_tested
+            .insert("scheduled jobs over several days: set days = true under [races]".into());
+        return Vec::new();
+    }
+    if changes.is_empty() {
+        totals.not_tested.insert(
+            "scheduled jobs across a clock change: found no time zone that has one. Set TZ under [env]"
+                .into(),
+        );
+        changes.push(ClockChange { at: now + 7 * DAY, zone: "UTC".into(), offsets: [0; 2] });
+    }
+    let pair = |change| Pair { kind: PairKind::Days(change), steps: [0; 2], start: Start::Initial };
+    changes.into_iter().map(pair).collect()
+}
+
+pub(super) fn try_days(
+    driver: &mut Driver<'_, '_>,
+    pair: &Pair,
+    change: &ClockChange,
+) -> Result<Option<Found>, Halt> {
+    let Some(days) = let_days_pass(driver, pair, change.at)? else { return Ok(None) };
+    let (date, _) = local_time(change, change.at);
+    if days.jobs.is_empty() {
+        let gap = "scheduled jobs: after one visit, no email or row was written every day";
+        driver.totals.not_tested.insert(gap.into());
+    } else {
+        driver.totals.days.insert(format!("{date} in {}", change.zone));
+    }
+    let anomalies = |driver: &Driver<'_, '_>, days: &Days| {
+        let record = &driver.run.world.record;
+        let found = days.jobs.iter().enumerate();
+        Vec::from_iter(found.filter_map(|(position, job)| {
+            Some((position, job.anomaly(record, days.change, days.end)?))
+        }))
+    };
+    let mut suspects = anomalies(driver, &days);
+    let needs_control = |anomaly: &Anomaly| !matches!(anomaly, Anomaly::OnEachInstance(_));
+    let [before, after] = change.offsets;
+    suspects.retain(|(_, anomaly)| before != after || !needs_control(anomaly));
+    let is_verified = matches!(driver.run.environment.mode.experiment, Experiment::Confirm(_));
+    if !is_verified && suspects.first().is_some_and(|(_, anomaly)| needs_control(anomaly)) {
+        let Some(control) = let_days_pass(driver, pair, change.at + 7 * DAY)? else {
+            return Ok(None);
+        };
+        let usual = anomalies(driver, &control);
+        suspects.retain(|(position, anomaly)| {
+            let key = &days.jobs[*position].key;
+            let is_daily = control.jobs.iter().any(|job| job.key == *key);
+            let is_usual = usual.iter().any(|(other, _)| control.jobs[*other].key == *key);
+            !needs_control(anomaly) || is_daily && !is_usual
+        });
+    }
+    Ok(suspects.first().map(|&(job, anomaly)| finding(driver, change, &days, job, anomaly)))
+}
+
+/// Restarts the services a few days before a Unix time, sends one visit, and waits.
+fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Option<Days>, Halt> {
+    let system = driver.run.system;
+    driver.reset(pair)?;
+    let world = &mut driver.run.world;
+    let change = world.after(DAYS_BEFORE * 24 * HOUR);
+    let shift_ms = (at - world.unix_time(change)) * 1_000;
+    system.hosts.keys().for_each(|host| world.backend.signal(host, Signal::ShiftClock(shift_ms)));
+    driver.restart_services()?;
+    for (client, _) in system.programs.iter_enumerated().filter(|(_, it)| it.role == Role::Client) {
+        let mut user = driver.new_user(client, A);
+        driver.send_steps(&mut user, |_, step| step.request.method != "DELETE")?;
+    }
+
+    driver.switch_hooks(true);
+    let mut trial = driver.begin_trial();
+    let first = driver.run.world.record.calls.len();
+    let end = change + DAYS_AFTER * 24 * HOUR;
+    doze(driver, true);
+    let run = &mut *driver.run;
+    let step_max = std::mem::replace(&mut run.step_max, HOUR);
+    let is_busy =
+        run.until(end - run.world.now(), |run| run.world.record.calls.len() > first + CALLS_MAX);
+    run.step_max = step_max;
+    doze(driver, false);
+    driver.end_trial(&mut trial);
+    driver.switch_hooks(false);
+    if is_busy? {
+        let gap = "scheduled jobs over several days: the services make too many calls while idle";
+        driver.totals.not_tested.insert(gap.into());
+        return Ok(None);
+    }
+    let record = &driver.run.world.record;
+    driver.totals.called_stubs.extend(record.called_stubs(system));
+    Ok(Some(Days { trial, jobs: daily::jobs(system, record, first), change, end }))
+}
+
+fn doze(driver: &mut Driver<'_, '_>, is_on: bool) {
+    let system = driver.run.system;
+    for host in system.hosts_in(Role::Machine) {
+        let program = system.program(host);
+        let is_database = program.preset.is_some() && program.dialect().is_some();
+        let doze = if is_database { Doze::DATABASE } else { Doze::SERVICE };
+        driver.run.world.backend.signal(host, Signal::Doze(is_on.then_some(doze)));
+    }
+}
+
+fn finding(
+    driver: &Driver<'_, '_>,
+    change: &ClockChange,
+    days: &Days,
+    job: usize,
+    anomaly: Anomaly,
+) -> Found {
+    let Job { key: (name, _), is_side_effect, runs } = &days.jobs[job];
+    let local = |time: u64| {
+        local_time(
+            change,
+            change.at + (time.cast_signed() - days.change.cast_signed()) / SECOND.cast_signed(),
+        )
+    };
+    let (Anomaly::OnEachInstance(own) | Anomaly::Doubled(own) | Anomaly::Skipped(own)) = anomaly;
+    let time = runs[own].start + if anomaly == Anomaly::Skipped(own) { 24 * HOUR } else { 0 };
+    let nearby = runs.iter().filter(|run| run.start.abs_diff(time) < 12 * HOUR);
+    let describe = |run: &daily::JobRun| match (local(run.start), run.calls.len()) {
+        ((_, clock), 1) => format!("at {clock}"),
+        ((_, clock), count) => format!("{count} times at {clock}"),
+    };
+    let times = Vec::from_iter(nearby.map(describe));
+    let times = if times.is_empty() { "never".into() } else { times.join(" and ") };
+    let (date, _) = local(time);
+    let twice =
+        if *is_side_effect { SideEffect::repetition(name) } else { format!("{name} runs twice") };
+    let cause = format!("on {date}, when the clocks change in {}", change.zone);
+    let (headline, label, usual) = match anomaly {
+        Anomaly::OnEachInstance(_) => (
+            format!("{twice} a day, because each instance runs the job"),
+            "expected",
+            "once".into(),
+        ),
+        Anomaly::Doubled(_) => (format!("{twice} {cause}"), "other days", describe(&runs[0])),
+        Anomaly::Skipped(_) => {
+            (format!("the daily {name} is skipped {cause}"), "other days", describe(&runs[0]))
+        }
+    };
+
+    let mut trial = days.trial.clone();
+    let shown = runs.iter().filter(|run| run.start.abs_diff(time) < 27 * HOUR);
+    let calls = shown.flat_map(|run| run.calls.iter().take(CALLS_SHOWN));
+    trial.calls = calls.map(|id| (*id, None)).collect();
+    let subject = (FactKind::Called, name.clone());
+    let is_repeated = *is_side_effect && anomaly != Anomaly::Skipped(own);
+    let link = driver.run.world.record.calls[runs[own].calls[0]].kind.name(driver.run.system);
+    let difference = Difference {
+        id: DAILY_JOB,
+        headline: Some(headline),
+        contrasts: vec![Contrast { label, ..Contrast::new(link, times, usual) }],
+        surplus: is_repeated.then(|| subject.clone()).into_iter().collect(),
+        subjects: vec![subject],
+        is_on_each_instance: anomaly == Anomaly::OnEachInstance(own),
+        ..Difference::default()
+    };
+    Found { schedule: 0, trial, difference, digest: None }
+}
