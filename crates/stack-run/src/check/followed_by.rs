@@ -70,7 +70,7 @@ pub(crate) fn tally(
         return Tally::Complete;
     };
     let sentence = format!(
-        "{} was stored {stored} times, but {} got only {} {} for it",
+        "{} was stored {stored} times, but {} got only {} {} for it. If one is enough, use SELECT DISTINCT",
         shown(value, 200),
         system.programs[expected.server].name,
         calls[value],

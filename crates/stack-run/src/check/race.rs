@@ -149,6 +149,10 @@ impl Pattern {
         fix: "make the writes in one transaction, or let a retry finish the rest",
         lesson: "idempotent-endpoint",
     };
+    pub(crate) const UNRECORDED_EFFECT: Self = Self {
+        fix: "let a retry repeat the call with the same idempotency key, and then finish the rest",
+        ..Self::PARTIAL_WRITE
+    };
     pub(crate) const STALE_CACHE: Self = Self {
         name: "stale cache",
         fix: "invalidate after the commit, and guard the fill with a lease or a version",

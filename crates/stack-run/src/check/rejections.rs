@@ -21,6 +21,8 @@ const PASSES: usize = 3;
 #[derive(Default)]
 struct Work<'r> {
     calls: Vec<&'r Call>,
+    /// The words of its requests that contain a digit, such as generated IDs.
+    ids: BTreeSet<&'r str>,
     is_write: bool,
     is_rejection: bool,
 }
@@ -28,7 +30,9 @@ struct Work<'r> {
 impl Work<'_> {
     /// Whether the outcome of `reader` may depend on this work.
     fn affects(&self, system: &System, reader: &Self) -> bool {
-        let writes = Vec::from_iter(self.calls.iter().copied().filter(|call| is_write(call)));
+        // A stub stores nothing that a later request could read.
+        let is_stored = |call: &&Call| is_write(call) && system.program(call.to).builtin.is_none();
+        let writes = Vec::from_iter(self.calls.iter().copied().filter(is_stored));
         // The service keeps the result somewhere else, such as in its memory or in a cookie.
         if writes.is_empty() {
             return self.is_write;
@@ -39,7 +43,9 @@ impl Work<'_> {
         });
         let written = Footprint { written: Footprint::of(writes).written, ..Footprint::default() };
         let read = Footprint::of(reader.calls.iter().copied());
-        shares_service || written.conflicts_with(&read)
+        // The write may reach the rejection unseen, for example through a view.
+        let shares_id = self.is_write && !self.ids.is_disjoint(&reader.ids);
+        shares_service || shares_id || written.conflicts_with(&read)
     }
 }
 
@@ -57,6 +63,8 @@ pub(super) fn dependencies(system: &System, record: &Record) -> BTreeMap<String,
         let is_work = call.class > CallClass::Control && call.sent >= record.begin;
         if call.is_client_request(system) {
             let work = requests.entry(call.kind.name(system)).or_default();
+            let words = call.text.split(|letter: char| !letter.is_alphanumeric());
+            work.ids.extend(words.filter(|word| word.contains(char::is_numeric)));
             work.is_write |= is_write(call);
             work.is_rejection |= is_rejection(call);
         } else if is_work && root.is_client_request(system) {

@@ -31,8 +31,7 @@ pub(crate) fn cuts(
     let own = undisturbed.calls_of(Some(A));
     let effects = all.iter().map(|id| &record.calls[*id]).filter(|it| is_side_effect(system, it));
     let has_key = has_idempotency_key(request);
-    let has_own_id = has_key || request.uses.iter().any(|name| name == "uuid");
-    let once = effects.clone().filter(|call| has_own_id || must_not_repeat(system, call));
+    let once = effects.clone().filter(|call| must_not_repeat(system, call));
     let once = set_of(once.map(|call| call.kind.signature.to_string()));
 
     let mut places = foreground(system, record, &own);

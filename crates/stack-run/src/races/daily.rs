@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::Effect;
@@ -64,7 +65,10 @@ pub(crate) fn jobs(system: &System, record: &Record, first: usize) -> Vec<Job> {
     }
 
     let mut jobs = Vec::<(u8, Job)>::new();
-    for ((rank, name, subject), runs) in all {
+    let series = all.into_iter().flat_map(|(key, runs)| {
+        by_time_of_day(runs).into_iter().map(move |runs| (key.clone(), runs))
+    });
+    for ((rank, name, subject), runs) in series {
         let is_daily =
             runs.windows(2).any(|pair| ONE_DAY.contains(&(pair[1].start - pair[0].start)));
         let is_covered = jobs.iter().any(|(other_rank, job)| {
@@ -76,6 +80,25 @@ pub(crate) fn jobs(system: &System, record: &Record, first: usize) -> Vec<Job> {
         }
     }
     jobs.into_iter().map(|(_, job)| job).collect()
+}
+
+/// Separates the runs of jobs that make the same kind of call at different times of the day.
+fn by_time_of_day(runs: Vec<JobRun>) -> Vec<Vec<JobRun>> {
+    let mut groups = Vec::<Vec<JobRun>>::new();
+    for run in runs {
+        let is_close = |other: &JobRun| are_at_similar_times(other.start, run.start);
+        let close = groups.extract_if(.., |group| group.iter().any(is_close));
+        let mut merged = Vec::from_iter(close.flatten());
+        merged.push(run);
+        merged.shared_sort_by_key(|run| run.start);
+        groups.push(merged);
+    }
+    groups
+}
+
+fn are_at_similar_times(one: u64, other: u64) -> bool {
+    let distance = one.abs_diff(other) % (24 * HOUR);
+    distance.min(24 * HOUR - distance) < DOUBLED_WITHIN
 }
 
 /// 0 for a side effect, 1 for a new row, and 2 for any other change.
@@ -99,16 +122,33 @@ fn visibility(system: &System, record: &Record, id: CallId) -> Option<u8> {
 }
 
 impl Job {
+    /// When the extra run happened, or the missing one was due.
+    pub(crate) fn time_of(&self, anomaly: Anomaly) -> u64 {
+        match anomaly {
+            Anomaly::OnEachInstance(run) | Anomaly::Doubled(run) => self.runs[run].start,
+            Anomaly::Skipped(previous) => self.runs[previous].start + 24 * HOUR,
+        }
+    }
+
+    /// Whether this is a job that was also seen in another week. Each comes with the time of its
+    /// clock change.
+    pub(crate) fn is_same(&self, change: u64, other: &Self, other_change: u64) -> bool {
+        let own_start = self.runs[0].start + other_change;
+        self.key == other.key && are_at_similar_times(own_start, other.runs[0].start + change)
+    }
+
     /// `change` is when the clocks changed, and `end` when the observation did.
     pub(crate) fn anomaly(&self, record: &Record, change: u64, end: u64) -> Option<Anomaly> {
-        let fewest = self.runs.iter().map(|run| run.calls.len()).min()?;
-        let busy = self.runs.iter().filter(|run| run.calls.len() > fewest).count();
+        let counts = self.own_calls(record);
+        let fewest = counts.iter().copied().filter(|count| *count > 0).min()?;
+        let busy = counts.iter().filter(|count| **count > fewest).count();
         for (position, run) in self.runs.iter().enumerate() {
             let next = self.runs.get(position + 1).map(|next| next.start);
             let is_near = run.start.abs_diff(change) < NEAR;
-            let follows_closely =
-                position > 0 && run.start - self.runs[position - 1].start < DOUBLED_WITHIN;
-            let is_repeated = busy == 1 && run.calls.len() >= 2 * fewest;
+            let follows_closely = position > 0
+                && run.start - self.runs[position - 1].start < DOUBLED_WITHIN
+                && counts[position - 1].min(counts[position]) > 0;
+            let is_repeated = busy == 1 && counts[position] >= 2 * fewest;
             let is_missed = (run.start + 24 * HOUR).abs_diff(change) < NEAR
                 && next.unwrap_or(end) - run.start > SKIPPED_AFTER;
             if self.is_side_effect && has_twins(record, run) {
@@ -120,6 +160,21 @@ impl Job {
             }
         }
         None
+    }
+
+    /// How many calls each run has. If the job says much the same every day, a call that says
+    /// something else belongs to another job, such as a monthly one.
+    fn own_calls(&self, record: &Record) -> Vec<usize> {
+        let wording = |id: &CallId| record.calls[*id].text.replace(char::is_numeric, "");
+        let mut runs_with = BTreeMap::<String, usize>::new();
+        for run in &self.runs {
+            for text in BTreeSet::from_iter(run.calls.iter().map(wording)) {
+                *runs_with.entry(text).or_default() += 1;
+            }
+        }
+        let has_usual_wording = runs_with.values().any(|runs| 2 * runs > self.runs.len());
+        let is_own = |id: &&CallId| !has_usual_wording || runs_with[&wording(id)] > 1;
+        self.runs.iter().map(|run| run.calls.iter().filter(is_own).count()).collect()
     }
 }
 
@@ -161,6 +216,12 @@ mod tests {
         ] {
             assert_eq!(anomalies(&[("INSERT reports", hours)]), [expected], "{hours:?}");
         }
+    }
+
+    #[test]
+    fn a_job_at_another_time_of_day_does_not_hide_one_that_is_skipped() {
+        let both = ("INSERT reports", &[2, 14, 26, 38, 50, 62, 86, 97, 109][..]);
+        assert_eq!(anomalies(&[both]), [Some(Anomaly::Skipped(2)), None]);
     }
 
     #[test]

@@ -7,6 +7,37 @@ use crate::record::Call;
 use crate::record::footprint::is_write;
 use crate::record::snapshot::words;
 
+/// The routes with these words compute an answer, although they are sent with POST.
+const LOOKUPS: [&str; 10] = [
+    "calculate",
+    "calculation",
+    "validation",
+    "estimate",
+    "lookup",
+    "preview",
+    "quote",
+    "search",
+    "token",
+    "validate",
+];
+/// The routes with these words send or create something that a person will notice.
+const DELIVERIES: [&str; 14] = [
+    "booking",
+    "invoice",
+    "label",
+    "message",
+    "notification",
+    "notify",
+    "order",
+    "parcel",
+    "send",
+    "ship",
+    "shipment",
+    "sms",
+    "subscription",
+    "ticket",
+];
+
 /// What a stub's route does, as far as its name tells.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SideEffect {
@@ -16,8 +47,10 @@ pub(crate) enum SideEffect {
     Email,
     /// It undoes an earlier call.
     Cancellation,
-    /// HTTP defines its method as idempotent.
+    /// It is a lookup, or HTTP defines its method as idempotent.
     Idempotent,
+    Delivery,
+    /// Its name doesn't show whether repeating it does any harm.
     Other,
 }
 
@@ -25,11 +58,13 @@ impl SideEffect {
     /// `name` is that of a call, such as `POST /v1/charges`.
     pub(crate) fn of(name: &str) -> Self {
         let words = words(name);
-        let has =
-            |stems: &[&str]| words.iter().any(|word| stems.contains(&word.trim_end_matches('s')));
+        let has = |stems: &[&str]| {
+            let forms = words.iter().flat_map(|word| [word.as_str(), word.trim_end_matches('s')]);
+            forms.into_iter().any(|form| stems.contains(&form))
+        };
         if name.starts_with("DELETE ") || has(&["cancel", "reversal", "reverse", "void"]) {
             Self::Cancellation
-        } else if name.starts_with("PUT ") {
+        } else if name.starts_with("PUT ") || has(&LOOKUPS) {
             Self::Idempotent
         } else if has(&["refund"]) {
             Self::Refund
@@ -39,9 +74,15 @@ impl SideEffect {
             Self::Charge
         } else if name == SEND || has(&["email", "mail"]) {
             Self::Email
+        } else if has(&DELIVERIES) {
+            Self::Delivery
         } else {
             Self::Other
         }
+    }
+
+    pub(crate) const fn moves_money(self) -> bool {
+        matches!(self, Self::Charge | Self::Refund | Self::Transfer)
     }
 
     /// The harm of making a call twice.
@@ -51,7 +92,7 @@ impl SideEffect {
             Self::Refund => "the refund is paid twice".into(),
             Self::Transfer => "the money is sent twice".into(),
             Self::Email => "the email is sent twice".into(),
-            Self::Cancellation | Self::Idempotent | Self::Other => {
+            Self::Cancellation | Self::Idempotent | Self::Delivery | Self::Other => {
                 format!("{name} is called twice")
             }
         }
@@ -73,6 +114,5 @@ pub(crate) fn is_side_effect(system: &System, call: &Call) -> bool {
 pub(crate) fn must_not_repeat(system: &System, call: &Call) -> bool {
     let Some(Builtin::Stub(stub)) = &system.program(call.to).builtin else { return false };
     let effect = SideEffect::of(&call.kind.signature.to_string());
-    stub.idempotency_key.is_some()
-        || matches!(effect, SideEffect::Charge | SideEffect::Refund | SideEffect::Transfer)
+    stub.idempotency_key.is_some() || effect.moves_money()
 }

@@ -75,6 +75,7 @@ fn sentence(
         let status = trial.replies[A].as_ref().map_or(0, |reply| reply.status);
         let result = match difference.subjects.first() {
             Some((FactKind::Read, name)) => format!("{name} does not return its result"),
+            Some((FactKind::Called, _)) => "acts as if the money had moved".into(),
             _ => "nothing is stored".into(),
         };
         return format!(
@@ -258,11 +259,13 @@ fn overwrites_its_read(record: &Record, trial: &Trial) -> bool {
 
 fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
     let ignores_key = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::Response);
+    let follows_effect = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::AfterEffect);
     match difference.repeated_effect() {
         _ if difference.id == RACE_SUCCESS => Pattern::SWALLOWED_ERROR,
         Some(SEND) => Pattern::REPEATED_EMAIL,
         Some(_) => Pattern::REPEATED_CALL,
         None if ignores_key => Pattern::IGNORED_KEY,
+        None if follows_effect => Pattern::UNRECORDED_EFFECT,
         None => Pattern::PARTIAL_WRITE,
     }
 }

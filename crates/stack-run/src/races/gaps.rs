@@ -12,9 +12,12 @@ pub enum Gap {
     Limit,
     SharedObject,
     Cut,
+    MissedCall,
+    Retry,
     ReadBack,
     Burst,
     FullPool,
+    DailyJob,
 }
 
 /// A gap stays open unless some other trial of the same request has closed it.
@@ -58,6 +61,13 @@ impl Gap {
                 format!("two users on one object with {requests}: the second user was rejected")
             }
             Self::Cut => format!("some failed calls of {requests}: `survives` rules them out"),
+            Self::MissedCall => {
+                format!("some failed calls of {requests}: it doesn't make the same calls each time")
+            }
+            Self::Retry => format!("failed calls of {requests}: the request could not be repeated"),
+            Self::DailyJob => {
+                format!("{requests}: after one visit, no email or row was written every day")
+            }
             Self::ReadBack => format!(
                 "whether {requests} has done its work when it succeeds despite a failed call: no \
                  request reads the result back as JSON"

@@ -65,7 +65,7 @@ pub(crate) fn places(steps: &[Step], tables: &[Table], pair: &Pair) -> Vec<Limit
             step.footprint.touched.contains(&table.name)
                 || table.is_sqlite() && step.commits_to_sqlite
         };
-        for table in tables.iter().filter(is_read) {
+        for table in tables.iter().filter(|table| table.is_compared).filter(is_read) {
             let columns = table.numeric_columns().into_iter().filter(|name| is_limit(name));
             let table = &table.name;
             places

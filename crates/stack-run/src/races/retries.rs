@@ -1,9 +1,8 @@
 //! Judges a trial in which one call of a request has failed.
 //!
-//! RULES       1. A side effect must not happen twice, if the service could have avoided that.
-//!             2. After an error and a retry, the rows must be those of sending the request once or
-//!                twice, unless the service has recorded the failure.
-//!             3. After a 2xx, later reads must return what they do without the failure.
+//! A side effect must not happen twice, if the service could have avoided that. After an error and
+//! a retry, the rows must be those of sending the request once or twice, unless the service has
+//! recorded the failure. After a 2xx, later reads must return what they do without the failure.
 
 use super::compare::{Difference, References, contrast};
 use super::effects::SideEffect;
@@ -42,11 +41,19 @@ impl References {
             };
             return Some(format!("{} if {name} {cause}", SideEffect::repetition(effect)));
         }
-        let is_silent = trial.has_succeeded(B) && !trial.facts.iter().any(Fact::records_failure);
-        let mut lost =
-            once.keys().filter(|it| it.0 == FactKind::Called && !actual.contains_key(it));
-        let (_, effect) = lost.next().filter(|_| is_silent)?;
-        Some(format!("a retry of {name} succeeds, but never makes up for its failed {effect}"))
+        if trial.facts.iter().any(Fact::records_failure) {
+            return None;
+        }
+        let mut lost = once.keys().filter(|subject| !actual.contains_key(subject));
+        if trial.has_succeeded(B) {
+            let (_, effect) = lost.find(|(kind, _)| *kind == FactKind::Called)?;
+            return Some(format!(
+                "a retry of {name} succeeds without repeating its failed {effect}"
+            ));
+        }
+        let is_in_request = trial.has_succeeded(A) && cut.moment != Moment::Background;
+        let (_, table) = lost.find(|(kind, _)| is_in_request && *kind <= FactKind::Deleted)?;
+        Some(format!("{name} can succeed without its write to {table}, if one of its calls fails"))
     }
 
     /// The trial's facts, and those of the first undisturbed request.
@@ -71,10 +78,16 @@ impl References {
             let differences = differing(&actual, &mask.view(&twice.facts));
             *schedule == Schedule::Serial(A) && differences.iter().all(|it| it.0 == FactKind::Read)
         });
-        let could_know = !matches!(cut.moment, Moment::Acceptance | Moment::Response);
-        let is_avoidable = could_know && !is_like_two_requests;
+        let is_avoidable = match cut.moment {
+            Moment::Acceptance => false,
+            Moment::Response => cut.has_key,
+            _ => cut.has_key || !is_like_two_requests,
+        };
         let mut subjects = repetitions(&actual, &once);
-        subjects.retain(|it| !is_normal(it) && (is_avoidable || cut.once.contains(&it.1)));
+        subjects.retain(|subject @ (_, name)| {
+            let is_harmful = SideEffect::of(name) != SideEffect::Other;
+            !is_normal(subject) && (is_avoidable && is_harmful || cut.once.contains(name))
+        });
         subjects.first()?;
         Some(Difference {
             id: RACE_RETRY,
@@ -123,8 +136,15 @@ impl References {
         let differences = self.undisturbed().map(|reference| {
             let expected = mask.view(&reference.facts);
             let mut subjects = Vec::from_iter(differing(&actual, &expected));
-            subjects.retain(|(kind, _)| {
-                *kind == FactKind::Read || has_no_rows && *kind <= FactKind::Deleted
+            // Rows that differ may say that the payment is still due.
+            let has_usual_rows = subjects.iter().all(|(kind, _)| *kind > FactKind::Deleted);
+            subjects.retain(|subject @ (kind, name)| match kind {
+                FactKind::Read => true,
+                FactKind::Called => {
+                    let is_missing = !actual.contains_key(subject);
+                    is_missing && has_usual_rows && SideEffect::of(name).moves_money()
+                }
+                _ => has_no_rows && *kind <= FactKind::Deleted,
             });
             subjects.reverse();
             (subjects, expected)
@@ -148,9 +168,10 @@ fn repetitions(actual: &View, once: &View) -> Vec<Subject> {
         let count = |calls: &[_], call| calls.iter().filter(|other| *other == call).count();
         let is_idempotent =
             matches!(SideEffect::of(name), SideEffect::Cancellation | SideEffect::Idempotent);
-        !is_undone
-            && !is_idempotent
-            && usual.iter().any(|call| count(all, call) > count(usual, call))
+        let is_repeated = usual.iter().any(|call| count(all, call) > count(usual, call));
+        // A second charge may differ from the first, for example in the number of its attempt.
+        let is_extra_payment = SideEffect::of(name).moves_money() && all.len() > usual.len();
+        !is_undone && !is_idempotent && (is_repeated || is_extra_payment)
     });
     repeated.map(|(subject, _)| subject.clone()).collect()
 }

@@ -55,6 +55,7 @@ fn exchanges<'a>(
 ) -> impl DoubleEndedIterator<Item = Exchange<'a>> {
     let (mut all, mut used) = (Vec::new(), BTreeSet::new());
     let calls = world.record.calls.iter().filter(|it| it.from == host && it.flow != Flow::Delivery);
+    let calls = calls.filter(|call| !call.is_file_operation());
     for call in calls.filter(|it| !world.calls.was_denied_tls(it.connection)) {
         let (request, response) = (&call.text, call.result_text());
         all.push((call.sent, Exchange { server: call.to, request, response }));

@@ -141,11 +141,18 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
     }
     let serial =
         trials.overlapped.iter().filter(|(_, has_overlapped)| !has_stopped && !**has_overlapped);
-    let serial = Vec::from_iter(serial.map(|(service, _)| &system.programs[*service].name));
-    gaps.extend((!serial.is_empty()).then(|| format!(
-        "races in {}, where the second request always waited for the first. If you deploy several workers, set copies = 2",
-        listed(&serial)
-    )));
+    let serial = Vec::from_iter(serial.map(|(service, _)| &system.programs[*service]));
+    if !serial.is_empty() {
+        // Instances cannot share a disk.
+        let remedy = match serial.iter().all(|service| service.has_disk) {
+            true => "",
+            false => ". If you deploy several workers, set copies = 2",
+        };
+        let names = listed(&Vec::from_iter(serial.iter().map(|service| &service.name)));
+        gaps.push(format!(
+            "races in {names}, where the second request always waited for the first{remedy}"
+        ));
+    }
 
     let (pairable, others) = requests(system, first);
     let writes = pairable.iter().filter(|it| is_write(it)).map(|it| it.kind.signature.to_string());

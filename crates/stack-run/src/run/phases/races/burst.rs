@@ -131,7 +131,8 @@ impl Burst<'_, '_, '_> {
             let (reply, _) = self.driver.finish(&mut self.users[position], self.step, id)?;
             self.replies.push(reply);
         }
-        self.note_gaps(is_pool_full);
+        // Some pools fail at once instead of making a request wait.
+        self.note_gaps(is_pool_full || self.replies.iter().any(Reply::is_error));
         self.driver.settle(&[self.step])
     }
 
@@ -154,6 +155,11 @@ impl Burst<'_, '_, '_> {
             self.replies.iter().filter(|it| it.status >= 500).filter_map(ended).min()?;
         // A service may back off after a conflict, and a database may give up on a lock.
         if calls.iter().any(|call| call.is_error() && call.ended <= Some(first_error)) {
+            return None;
+        }
+        // A request that succeeds has returned its slots, so the others are not waiting for it.
+        let mut successes = self.replies.iter().filter(|it| it.is_success()).filter_map(ended);
+        if successes.any(|time| time > self.released && time + QUIET < first_error) {
             return None;
         }
         let work = calls.iter().filter(|call| activity.is_work(call)).filter_map(|call| call.ended);
@@ -223,10 +229,11 @@ impl Burst<'_, '_, '_> {
             _ => "the service stops working until it is restarted".into(),
         };
         let name = &steps[self.step].name;
+        let responses = Contrast::new(RESPONSES.into(), actual, "each gets its turn".into());
         let difference = Difference {
             id: RACE_BURST,
             headline: Some(format!("{outcome} when {count} {name} requests arrive at once")),
-            contrasts: vec![Contrast::new(RESPONSES.into(), actual, "each succeeds".into())],
+            contrasts: vec![Contrast { label: "expected", ..responses }],
             ..Difference::default()
         };
         Found { schedule: 0, trial, difference, digest: None }

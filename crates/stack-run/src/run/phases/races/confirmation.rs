@@ -27,7 +27,9 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
     }
     let result = match try_alone(driver, pair) {
         Some(found) => {
-            driver.totals.pairs += 1;
+            // Days on which no job ran say nothing about a fix.
+            let is_days = matches!(pair.kind, PairKind::Days(_));
+            driver.totals.pairs += u64::from(!is_days || !driver.totals.days.is_empty());
             found?.map(|found| (found, None))
         }
         None => try_schedules(driver, pair, *schedule)?,

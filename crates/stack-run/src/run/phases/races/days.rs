@@ -4,12 +4,14 @@
 //! the same days of the following week don't have it.
 
 use splitbrain_stack_model::config::Role;
+use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::pair::{ClockChange, Pair, PairKind, Start};
 use splitbrain_stack_model::time::SECOND;
 
 use super::driver::Driver;
 use super::pairs::Found;
+use super::restarts::survives_restart;
 use crate::backend::{Doze, Signal};
 use crate::check::race::{Contrast, DAILY_JOB};
 use crate::races::calendar::{DAY, Signs, local_time};
@@ -17,6 +19,7 @@ use crate::races::compare::Difference;
 use crate::races::daily::{self, Anomaly, HOUR, Job};
 use crate::races::effects::SideEffect;
 use crate::races::facts::FactKind;
+use crate::races::gaps::Gap;
 use crate::races::trial::{A, Trial};
 use crate::run::coordinator::Experiment;
 use crate::run::result::Halt;
@@ -36,6 +39,14 @@ struct Days {
     /// In the run's time, when the clocks changed and when the days ended.
     change: u64,
     end: u64,
+}
+
+impl Days {
+    /// The local date and time of day at a time of the run.
+    fn local(&self, change: &ClockChange, time: u64) -> (String, String) {
+        let seconds = (time.cast_signed() - self.change.cast_signed()) / SECOND.cast_signed();
+        local_time(change, change.at + seconds)
+    }
 }
 
 /// A pair for each clock change, if the system seems to have a scheduler. Notes what is left out.
@@ -60,6 +71,13 @@ pub(super) fn plan(driver: &mut Driver<'_, '_>) -> Vec<Pair> {
         return Vec::new();
     }
 
+    if !is_asked_for && !services().all(|(_, program)| survives_restart(program)) {
+        let gap = "scheduled jobs over several days: that takes a restart, which `survives` rules \
+                   out. Set days = true under [races]";
+        totals.not_tested.insert(gap.into());
+        return Vec::new();
+    }
+
     let now = system.unix_time(0);
     let mut changes = signs.clock_changes(now);
     let has_copies = services().any(|(_, program)| program.hosts.len() > 1);
@@ -73,7 +91,8 @@ pub(super) fn plan(driver: &mut Driver<'_, '_>) -> Vec<Pair> {
     }
     if changes.is_empty() {
         totals.not_tested.insert(
-            "scheduled jobs across a clock change: found no time zone that has one. Set TZ under [env]"
+            "scheduled jobs across a clock change: found no time zone that has one. Under [env], set \
+             TZ to a name such as Europe/Berlin"
                 .into(),
         );
         changes.push(ClockChange { at: now + 7 * DAY, zone: "UTC".into(), offsets: [0; 2] });
@@ -89,10 +108,8 @@ pub(super) fn try_days(
 ) -> Result<Option<Found>, Halt> {
     let Some(days) = let_days_pass(driver, pair, change.at)? else { return Ok(None) };
     let (date, _) = local_time(change, change.at);
-    if days.jobs.is_empty() {
-        let gap = "scheduled jobs: after one visit, no email or row was written every day";
-        driver.totals.not_tested.insert(gap.into());
-    } else {
+    driver.totals.gaps.note(Gap::DailyJob, "scheduled jobs", !days.jobs.is_empty());
+    if !days.jobs.is_empty() {
         driver.totals.days.insert(format!("{date} in {}", change.zone));
     }
     let anomalies = |driver: &Driver<'_, '_>, days: &Days| {
@@ -106,16 +123,25 @@ pub(super) fn try_days(
     let needs_control = |anomaly: &Anomaly| !matches!(anomaly, Anomaly::OnEachInstance(_));
     let [before, after] = change.offsets;
     suspects.retain(|(_, anomaly)| before != after || !needs_control(anomaly));
-    let is_verified = matches!(driver.run.environment.mode.experiment, Experiment::Confirm(_));
+    suspects.retain(|&(job, anomaly)| {
+        let (date_of_anomaly, _) = days.local(change, days.jobs[job].time_of(anomaly));
+        // The control week cannot show what a job does at the start of each month.
+        let may_be_monthly = date_of_anomaly != date && date_of_anomaly.ends_with("-01");
+        !(needs_control(&anomaly) && may_be_monthly)
+    });
+    // The exploration has had its control, but among several suspects it may have excused some.
+    let is_confirmation = matches!(driver.run.environment.mode.experiment, Experiment::Confirm(_));
+    let is_verified = is_confirmation && suspects.len() == 1;
     if !is_verified && suspects.first().is_some_and(|(_, anomaly)| needs_control(anomaly)) {
         let Some(control) = let_days_pass(driver, pair, change.at + 7 * DAY)? else {
             return Ok(None);
         };
         let usual = anomalies(driver, &control);
         suspects.retain(|(position, anomaly)| {
-            let key = &days.jobs[*position].key;
-            let is_daily = control.jobs.iter().any(|job| job.key == *key);
-            let is_usual = usual.iter().any(|(other, _)| control.jobs[*other].key == *key);
+            let suspect = &days.jobs[*position];
+            let is_same = |job: &Job| suspect.is_same(days.change, job, control.change);
+            let is_daily = control.jobs.iter().any(is_same);
+            let is_usual = usual.iter().any(|(other, _)| is_same(&control.jobs[*other]));
             !needs_control(anomaly) || is_daily && !is_usual
         });
     }
@@ -177,14 +203,9 @@ fn finding(
     anomaly: Anomaly,
 ) -> Found {
     let Job { key: (name, _), is_side_effect, runs } = &days.jobs[job];
-    let local = |time: u64| {
-        local_time(
-            change,
-            change.at + (time.cast_signed() - days.change.cast_signed()) / SECOND.cast_signed(),
-        )
-    };
+    let local = |time: u64| days.local(change, time);
     let (Anomaly::OnEachInstance(own) | Anomaly::Doubled(own) | Anomaly::Skipped(own)) = anomaly;
-    let time = runs[own].start + if anomaly == Anomaly::Skipped(own) { 24 * HOUR } else { 0 };
+    let time = days.jobs[job].time_of(anomaly);
     let nearby = runs.iter().filter(|run| run.start.abs_diff(time) < 12 * HOUR);
     let describe = |run: &daily::JobRun| match (local(run.start), run.calls.len()) {
         ((_, clock), 1) => format!("at {clock}"),
@@ -195,7 +216,9 @@ fn finding(
     let (date, _) = local(time);
     let twice =
         if *is_side_effect { SideEffect::repetition(name) } else { format!("{name} runs twice") };
-    let cause = format!("on {date}, when the clocks change in {}", change.zone);
+    let (change_date, _) = local(days.change);
+    let relation = if date == change_date { "when" } else { "within a day of when" };
+    let cause = format!("on {date}, {relation} the clocks change in {}", change.zone);
     let (headline, label, usual) = match anomaly {
         Anomaly::OnEachInstance(_) => (
             format!("{twice} a day, because each instance runs the job"),
@@ -204,7 +227,8 @@ fn finding(
         ),
         Anomaly::Doubled(_) => (format!("{twice} {cause}"), "other days", describe(&runs[0])),
         Anomaly::Skipped(_) => {
-            (format!("the daily {name} is skipped {cause}"), "other days", describe(&runs[0]))
+            let what = if name == SEND { "email" } else { name };
+            (format!("the daily {what} is skipped {cause}"), "other days", describe(&runs[0]))
         }
     };
 

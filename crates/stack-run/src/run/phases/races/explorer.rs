@@ -212,7 +212,13 @@ impl Explorer {
             return Ok(());
         }
         for start in test.take_scarce_starts(driver)? {
-            let is_same = |pair: &Pair| pair.steps == test.pair.steps && pair.start == start;
+            // A double click on the last place may be harmless, although two users can both get it.
+            let is_lowered = matches!(start, Start::Lowered(_));
+            let is_same = |pair: &Pair| {
+                let has_same_users = pair.kind.shares_object() == test.pair.kind.shares_object();
+                let is_same_start = pair.steps == test.pair.steps && pair.start == start;
+                is_same_start && (has_same_users || !is_lowered)
+            };
             if !self.started.iter().chain(&self.queue).any(is_same) {
                 self.queue.push_back(Pair { start, ..test.pair.clone() });
             }

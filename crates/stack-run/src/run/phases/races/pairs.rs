@@ -91,7 +91,7 @@ impl PairTest {
             if !trial.has_succeeded(leader) {
                 let may_be_rejected = pair.kind.is_guess() && !trial.is_throttled();
                 self.is_remembered |= trial.is_rewound && !may_be_rejected;
-                note_second_user(driver, pair, false);
+                note_references(driver, pair, false);
                 return Ok(false);
             }
         }
@@ -103,7 +103,7 @@ impl PairTest {
         if self.is_remembered || has_drifted {
             return Ok(false);
         }
-        note_second_user(driver, pair, true);
+        note_references(driver, pair, true);
         if pair.kind == PairKind::Retry && driver.run.recipe.behavior().has_further_trials {
             self.plan_cuts(driver);
             return Ok(true);
@@ -412,9 +412,13 @@ impl PairTest {
         let name = &steps[self.pair.steps[A]].name;
         totals.notes.extend(self.references.warning(trial, name));
         if trial.cut.is_some() && trial.held.is_some() && trial.has_succeeded(A) {
-            totals.gaps.note(Gap::ReadBack, name, !trial.reads.is_empty());
+            let is_page = trial.replies[A].as_ref().is_some_and(|reply| reply.is_page);
+            totals.gaps.note(Gap::ReadBack, name, !is_page && !trial.reads.is_empty());
         }
-        if self.references.both_won(trial) {
+        if trial.cut.is_some() && trial.held.is_none() {
+            totals.gaps.note(Gap::MissedCall, name, false);
+        }
+        if self.references.both_won(trial) && !matches!(self.pair.start, Start::Lowered(_)) {
             let oddity = format!("{name} succeeds twice at once, but not twice in a row");
             if trial.facts.iter().any(Fact::is_row) {
                 totals.notes.insert(format!("{oddity}. The rows are the same"));
@@ -494,9 +498,13 @@ fn is_worst_retry(trial: &Trial, difference: &Difference) -> bool {
     trial.cut.is_some() && difference.repeated_effect().is_some()
 }
 
-fn note_second_user(driver: &mut Driver<'_, '_>, pair: &Pair, is_accepted: bool) {
+/// Notes whether the first request of a pair was accepted when nothing disturbed it.
+fn note_references(driver: &mut Driver<'_, '_>, pair: &Pair, is_accepted: bool) {
+    let name = &driver.steps[pair.steps[A]].name;
     if pair.kind.shares_object() {
-        driver.totals.gaps.note(Gap::SharedObject, &driver.steps[pair.steps[A]].name, is_accepted);
+        driver.totals.gaps.note(Gap::SharedObject, name, is_accepted);
+    } else if pair.kind == PairKind::Retry {
+        driver.totals.gaps.note(Gap::Retry, name, is_accepted);
     }
 }
 

@@ -1,12 +1,17 @@
 //! Restarts the services between trials, after one has broken them or to put their files back.
 
 use splitbrain_core::DiskLoss;
-use splitbrain_stack_model::config::{Command, sqlite_command};
+use splitbrain_stack_model::config::{Command, Program, sqlite_command};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
+use splitbrain_stack_model::recipe::fault::FaultKind;
 
 use super::driver::Driver;
 use crate::run::phases::startup::bring_up;
 use crate::run::result::Halt;
+
+pub(super) fn survives_restart(service: &Program) -> bool {
+    service.survives.contains(&FaultKind::Crash)
+}
 
 impl Driver<'_, '_> {
     pub(super) fn restart_services(&mut self) -> Result<(), Halt> {
@@ -37,6 +42,9 @@ impl Driver<'_, '_> {
             return Ok(self.database.query(self.run, server, sql)?.is_ok());
         };
         // Nothing else can run on a service's machine while the service does.
+        if !survives_restart(&self.run.system.programs[server]) {
+            return Ok(false);
+        }
         let mut has_succeeded = true;
         for host in self.stop(&[server]) {
             has_succeeded &= self.complete(host, &command)?;

@@ -45,8 +45,22 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     );
     totals.not_tested.extend((!names.is_empty()).then_some(gap));
     totals.not_tested.extend(uncompared_stores(steps));
+    totals.not_tested.extend(unseen_commits(steps, &database.tables));
     let repeated = steps.iter().filter(|it| it.has_succeeded || it.expects_rejection());
     totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
+}
+
+/// A trial cannot hold a commit to SQLite unless it uses a journal file.
+fn unseen_commits(steps: &[Step], tables: &[Table]) -> Option<String> {
+    let changes_sqlite = |step: &&Step| {
+        let mut subjects = step.facts.iter().flatten().map(|fact| &fact.subject);
+        subjects.any(|(_, name)| tables.iter().any(|it| it.is_sqlite() && it.name == *name))
+    };
+    let mut writers = steps.iter().filter(changes_sqlite).peekable();
+    writers.peek()?;
+    let gap = "races and failed commits in SQLite: no commit was seen. Use the default \
+               journal_mode, or WAL";
+    writers.all(|step| !step.commits_to_sqlite).then(|| gap.into())
 }
 
 /// A sentence for each store with data that no trial compares.
