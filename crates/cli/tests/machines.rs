@@ -72,6 +72,8 @@ mod suggestions;
 mod timelines;
 #[path = "machines/track.rs"]
 mod track;
+#[path = "machines/trials.rs"]
+mod trials;
 #[path = "machines/verdicts.rs"]
 mod verdicts;
 

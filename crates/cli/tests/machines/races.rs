@@ -16,7 +16,7 @@ const FAULT_FREE: &str = "sim system.toml --seed 0";
 const STRICT: &str = "[races]\nstrict = true";
 
 /// A race's request, finding and pattern.
-type Race<'a> = [&'a str; 3];
+pub(super) type Race<'a> = [&'a str; 3];
 
 /// A directory with one of the systems in `races/`, followed by these extra tables.
 fn system(test: &str, name: &str, extra: &str) -> PathBuf {
@@ -29,18 +29,18 @@ fn system(test: &str, name: &str, extra: &str) -> PathBuf {
     here
 }
 
-fn edit(here: &Path, file: &str, old: &str, new: &str) {
+pub(super) fn edit(here: &Path, file: &str, old: &str, new: &str) {
     let text = read(here.join(file));
     assert!(text.contains(old), "{file} lacks {old}");
     write(here, file, &text.replace(old, new));
 }
 
-fn fix(here: &Path) {
+pub(super) fn fix(here: &Path) {
     edit(here, "system.toml", "FIXED = \"0\"", "FIXED = \"1\"");
 }
 
 /// The command must end with this status and report exactly these races, in any order.
-fn check_races(here: &Path, words: &str, status: i32, expected: &[Race<'_>]) -> Value {
+pub(super) fn check_races(here: &Path, words: &str, status: i32, expected: &[Race<'_>]) -> Value {
     let mut command = Command::new(SPLITBRAIN);
     command.current_dir(here).args(words.split(' ')).arg("--json");
     let output = command.output().expect("it starts");

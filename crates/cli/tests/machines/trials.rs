@@ -1,0 +1,197 @@
+//! The trials that go beyond two overlapping requests: failed calls, shared limits, bursts, files
+//! and days. Each bug is reported, and its fixed version passes.
+
+use std::path::{Path, PathBuf};
+
+use super::folder;
+use super::races::{Race, check_races, edit, fix};
+use super::stack::{ROOT, check, read, write};
+
+const TRIALS: &str = "sim system.toml --only-races";
+const CLUB: &str = r#"
+    races.strict = true
+    env.FIXED = "0"
+    test.pool-size = 3
+
+    [machines.app]
+    run = "python3 club.py {data}"
+    setup = "sqlite3 {data}/club.db < schema.sql"
+    sqlite = "{data}/club.db"
+"#;
+const BANK: &str = r#"
+    env.BANK = "{bank}"
+
+    [stubs.bank]
+    idempotency-key = true
+    "POST /charges".json = { id = "{number}" }
+    "POST /transfers".json = { id = "{number}" }
+    "POST /statements".json = {}
+"#;
+
+/// The club's service, followed by further settings and by its client's requests.
+fn club(test: &str, settings: &str, requests: &str) -> PathBuf {
+    let here = folder(&format!("trials-{test}"));
+    for file in ["club.py", "jobs.py", "schema.sql", "server.py"] {
+        write(&here, file, &read(format!("{ROOT}/crates/cli/tests/machines/trials/{file}")));
+    }
+    let client = format!("[clients.member]\nrequests = [{requests}]");
+    write(&here, "system.toml", &[CLUB, settings, &client].join("\n"));
+    here
+}
+
+/// Returns the messages of the broken version's findings.
+fn check_broken_and_fixed(here: &Path, expected: &[Race<'_>]) -> String {
+    let verdict = check_races(here, TRIALS, 1, expected);
+    check(here, "replay", 1, &[]);
+    fix(here);
+    check_races(here, TRIALS, 0, &[]);
+    verdict["races"].to_string()
+}
+
+#[test]
+fn a_lost_response_or_a_failed_job_must_not_move_money_twice() {
+    let requests = r#"
+        { post = "{app}/dues", json.key = "{unique}" },
+        { post = "{app}/payout", json.name = "{unique}" },
+    "#;
+    let races = [
+        ["POST /dues", "RACE-RETRY", "repeated side effect"],
+        ["POST /payout", "RACE-RETRY", "repeated side effect"],
+    ];
+    let here = club("money", BANK, requests);
+    let messages = check_broken_and_fixed(&here, &races);
+    assert!(messages.contains("the card is charged twice when POST /dues loses"), "{messages}");
+    assert!(messages.contains("the money is sent twice when the background work"), "{messages}");
+}
+
+#[test]
+fn an_ignored_key_and_a_swallowed_error_are_reported_but_a_recorded_failure_is_not() {
+    let requests = r#"
+        { post = "{app}/message", json.text = "hi", headers.Idempotency-Key = "{uuid}" },
+        { post = "{app}/rsvp", json.name = "{unique}" },
+        { post = "{app}/invite", json.name = "{unique}" },
+    "#;
+    let races = [
+        ["POST /message", "RACE-RETRY", "ignored idempotency key"],
+        ["POST /rsvp", "RACE-SUCCESS", "swallowed error"],
+    ];
+    let mail = "env.MAIL = '{mail.address}'\n[stubs]\nmail = 'smtp'";
+    check_broken_and_fixed(&club("keys", mail, requests), &races);
+}
+
+#[test]
+fn a_failed_payment_must_not_be_recorded_as_done() {
+    let here = club("unpaid", BANK, r#"{ post = "{app}/donation", json.name = "{unique}" }"#);
+    check_broken_and_fixed(&here, &[["POST /donation", "RACE-SUCCESS", "swallowed error"]]);
+}
+
+#[test]
+fn other_users_are_sent_to_the_last_place_of_an_object_that_the_visit_creates() {
+    let requests = r#"
+        { post = "{app}/login", json.name = "{unique}", capture.token = "token" },
+        { post = "{app}/coupon", json = { code = "SAVE-{number}", max_uses = 100 } },
+        { post = "{app}/redeem/SAVE-{number}", headers.Authorization = "{token}" },
+    "#;
+    let here = club("coupon", "", requests);
+    // The double click has no effect, but both requests succeed.
+    let expected = ["two users send POST /redeem/* for the same object", "max_uses is 1"];
+    check(&here, TRIALS, 1, &[&expected[..], &["BEGIN IMMEDIATE"]].concat());
+    fix(&here);
+    check(&here, "replay", 0, &[]);
+}
+
+#[test]
+fn a_limit_from_the_setup_is_lowered() {
+    let here = club("course", "", r#"{ post = "{app}/enrol", json.name = "{unique}" }"#);
+    let messages = check_broken_and_fixed(&here, &[["POST /enrol", "RACE-DATA", "write skew"]]);
+    assert!(messages.contains("courses.capacity is 6"), "{messages}");
+}
+
+#[test]
+fn a_race_in_a_file_is_shown_with_its_write() {
+    let requests = r#"{ post = "{app}/vote/{unique}" }, { get = "{app}/votes/{unique}" }"#;
+    let here = club("file", "", requests);
+    let expected =
+        ["RACE-DATA", "app → disk replace {data}/votes.json", "draft.replace(", "a lock"];
+    check(&here, TRIALS, 1, &expected);
+    fix(&here);
+    check_races(&here, TRIALS, 0, &[]);
+}
+
+#[test]
+fn stores_that_were_not_compared_are_listed() {
+    let requests = r#"{ post = "{app}/vote/{unique}" }, { post = "{app}/rsvp", json.name = "a" }"#;
+    let here = club("gaps", "", requests);
+    edit(&here, "system.toml", "sqlite = \"{data}/club.db\"", "");
+    let gaps = ["races in the files of app", "the tables of {data}/club.db", "your data: the file"];
+    check(&here, &format!("{TRIALS} --verbose"), 0, &gaps);
+}
+
+#[test]
+fn a_repeated_lookup_and_load_shedding_are_not_bugs() {
+    let requests = r#"{ post = "{app}/address", json.name = "{unique}" }, { post = "{app}/sync" }"#;
+    let maps = "env.BANK = '{maps}'\n[stubs.maps]\n'POST /geocode'.json = {}";
+    let here = club("correct", maps, requests);
+    check(&here, "sim system.toml --calm --runs 2", 0, &["POST /geocode is called twice"]);
+}
+
+#[test]
+fn a_service_that_cannot_survive_a_crash_is_not_restarted_to_lower_a_limit() {
+    let request = r#"{ post = "{app}/enrol", json.name = "{unique}" }"#;
+    let here = club("fragile", "survives = ['delay']", request);
+    check(&here, &format!("{TRIALS} --verbose"), 0, &["any limit that POST /enrol checks"]);
+}
+
+#[test]
+fn a_burst_finds_a_deadlock_whether_or_not_the_pool_times_out() {
+    let request = r#"{ post = "{app}/badge", json.name = "{unique}" }"#;
+    let races = [["POST /badge", "RACE-BURST", "pool deadlock"]];
+    let test = "sim system.toml --calm --runs 2";
+    let here = club("burst", "", request);
+    check_races(&here, test, 1, &races);
+    check(&here, "replay", 1, &["until it is restarted when 4 POST /badge"]);
+    check(&here, TRIALS, 0, &["bursts of requests: run without --only-races"]);
+    fix(&here);
+    check(&here, "replay 1", 0, &[]);
+    check(&here, test, 0, &["1 burst of 4"]);
+
+    let here = club("burst-timeout", "env.POOL_TIMEOUT = '2'", request);
+    check(&here, test, 1, &["RACE-BURST", "stalls for"]);
+}
+
+fn scheduler(test: &str, settings: &str) -> PathBuf {
+    let machine = format!(
+        "[machines.jobs]\nrun = 'python3 jobs.py'\nenv.BANK = '{{bank}}'\nenv.INDEX = '{{index}}'\n{settings}"
+    );
+    let request = r#"{ post = "{app}/login", json.name = "{unique}" }"#;
+    club(test, &[BANK, &machine].join("\n"), request)
+}
+
+#[test]
+fn a_daily_job_that_misses_a_clock_change_is_reported_but_a_day_off_is_not() {
+    let here = scheduler("days", "env.TZ = 'Europe/Berlin'");
+    let races = [["scheduled jobs", "DAILY-JOB", "daylight saving time"]];
+    let messages = check_broken_and_fixed(&here, &races);
+    assert!(messages.contains("POST /statements is skipped on 2024-03-31"), "{messages}");
+    let here = scheduler("sundays", "env.TZ = 'Europe/Berlin'\nenv.DAY_OFF = '6'");
+    check(&here, TRIALS, 0, &["watched for five days around 2024-03-31 in Europe/Berlin"]);
+}
+
+#[test]
+fn a_daily_job_that_runs_on_each_instance_is_reported() {
+    let races = [["scheduled jobs", "DAILY-JOB", "unclaimed work"]];
+    check_broken_and_fixed(&scheduler("twins", "copies = 2"), &races);
+}
+
+#[test]
+fn the_setup_and_a_run_get_different_random_numbers() {
+    let here = club("random", "", "");
+    let file = "
+        machines.app.setup = 'head -c 16 /dev/urandom > {data}/first'
+        machines.app.run = 'head -c 16 /dev/urandom | cmp -s - {data}/first || exec python3 club.py {data}'
+        env.FIXED = '1'
+        clients.member.requests = [{ post = '{app}/login', json.name = 'ann' }]
+    ";
+    write(&here, "system.toml", file);
+    check(&here, "sim system.toml --seed 0", 0, &[]);
+}
