@@ -273,8 +273,13 @@ pub fn run_exercise(name: &str, words: &[String]) -> Result<()> {
 /// that was started by hand has its own name in its recipes.
 fn program_here(name: &str) -> Result<Option<(Lab, &'static Folder)>> {
     let store = || project().steps().last().filter(|_| name == STORE);
-    let folder = || lessons().find(|it| it.name == name && !it.is_shop()).or_else(store);
+    let folder = || self_grading().find(|folder| folder.name == name).or_else(store);
     Ok(Lab::find()?.and_then(|lab| Some((lab, folder()?))))
+}
+
+/// The exercises and steps whose programs link the library, and so can run a recipe.
+fn self_grading() -> impl Iterator<Item = &'static Folder> {
+    exercises().iter().chain(project().steps())
 }
 
 /// The type of the learner's node in this exercise; `None` if there is no such exercise here.
@@ -287,24 +292,15 @@ pub fn node_type(exercise: &str) -> Result<Option<String>> {
 
 /// The exercises and steps of the lab folder around the current folder, each with its workload.
 pub fn exercises_here() -> Vec<(&'static str, &'static str)> {
-    let all = in_lab().then(lessons).into_iter().flatten().filter(|it| !it.is_shop());
+    let all = in_lab().then(self_grading).into_iter().flatten();
     all.map(|folder| (folder.name, &*folder.exercise.workload)).collect()
 }
 
 /// Checks that a node for this exercise can run by itself: as a server, or in another language.
 pub fn runs_alone(folder: &Folder) -> Result<()> {
     let Folder { name, exercise, .. } = folder;
-    if folder.is_step() {
-        bail!(
-            "{name} is a step in the {STORE} package, which runs its own servers; try: splitbrain \
-             check {name}"
-        );
-    }
-    if folder.is_shop() {
-        bail!("{name} is a web service, not a node; try: splitbrain check {name}");
-    }
-    if folder.is_function() {
-        bail!("{name} is a Rust function, not a node; try: splitbrain check {name}");
+    if let Some(reason) = folder.kind.texts.not_a_node {
+        bail!("{name} {reason}; try: splitbrain check {name}");
     }
     if let Some(given) = exercise.given.first().and_then(|path| path.rsplit("::").next()) {
         bail!(

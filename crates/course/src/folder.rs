@@ -1,12 +1,15 @@
 //! An exercise, as its folder in `course/` describes it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::OnceLock;
 
 use splitbrain_builder::unmarked;
-use splitbrain_lab::grade::{Exercise, Medal};
+use splitbrain_lab::grade::Exercise;
 use splitbrain_sim::measures::Amount;
 
+use crate::kind::Kind;
+use crate::layout::{self, BUG_LIST, Layout, SOLUTIONS};
 use crate::measured::Measured;
 use crate::{Hint, Settings, SettingsError};
 
@@ -18,6 +21,10 @@ pub type Files = BTreeMap<String, String>;
 pub struct Folder {
     /// Its name: `broadcast`.
     pub name: &'static str,
+    /// How it is built, graded and described.
+    pub kind: Kind,
+    /// Where its files are in a lab.
+    pub(crate) layout: Layout,
     /// The description of the exercise: title, minutes, hints.
     pub settings: Settings,
     /// The requirements on a node.
@@ -91,9 +98,12 @@ impl Folder {
         });
         let both = unmarked(text("solution.rs")?);
         let both = both.map_err(|why| SettingsError(format!("solution.rs: {why}")))?;
+        let exercise = settings.exercise(name).map_err(SettingsError)?;
         Ok(Self {
             name,
-            exercise: settings.exercise(name).map_err(SettingsError)?,
+            kind: if exercise.is_function() { Kind::FUNCTION } else { Kind::NODE },
+            layout: layout(name),
+            exercise,
             settings,
             readme: text("README.md")?,
             skeleton: both.skeleton.leak(),
@@ -114,39 +124,15 @@ impl Folder {
         self.settings.built.as_deref().unwrap_or(&self.settings.title)
     }
 
-    /// Whether the learner writes a function, and not a node.
-    pub(crate) fn is_function(&self) -> bool {
-        self.exercise.is_function()
-    }
-
-    /// Whether it is graded with real servers, whose runs cannot be repeated.
-    pub fn is_real(&self) -> bool {
-        !self.settings.trials.is_empty()
-    }
-
-    /// Whether its program needs sockets, and so cannot be confined.
-    pub(crate) fn is_unconfined(&self) -> bool {
-        self.is_real() || self.is_shop()
-    }
-
-    pub(crate) fn is_step(&self) -> bool {
-        self.stage().is_some()
-    }
-
     /// Whether it is a step that only leads up to a later one. No other medal depends on it, and no
     /// report claims it.
     pub const fn is_optional(&self) -> bool {
         self.settings.optional
     }
 
-    /// The medal with which it counts as done. Later steps rely on the limits of a step.
-    pub(crate) fn goal(&self) -> Medal {
-        if self.is_step() { Medal::Efficient } else { Medal::Correct }
-    }
-
     /// Whether the program needs the library's feature `transactions`.
     pub(crate) fn needs_transactions(&self) -> bool {
-        self.is_step() || self.settings.transactions
+        self.kind.needs_transactions || self.settings.transactions
     }
 
     /// The three hints for a finding, if there are any.
@@ -157,6 +143,23 @@ impl Folder {
     /// The findings and limits that the skeleton and the planted bugs declare, each once.
     pub fn declared(&self) -> Vec<&str> {
         declared(&self.settings, self.bugs)
+    }
+}
+
+fn layout(name: &'static str) -> Layout {
+    let home = Path::new("exercises").join(name);
+    let file = layout::file_name(name);
+    Layout {
+        source: home.join(&file),
+        package: "",
+        program: name,
+        instructions: home.join("README.md"),
+        heading: "Your task",
+        todo: "TODO".into(),
+        solution: Path::new(SOLUTIONS).join(file),
+        solution_home: SOLUTIONS.into(),
+        bug_list: Some(home.join(BUG_LIST)),
+        home,
     }
 }
 

@@ -21,8 +21,8 @@
 //! 7. The skeleton is generated from markers in the solution.
 //!
 //! `course/NODE.md` describes the node API that all exercises share. In this crate, read
-//! `folder.rs` first, then `settings.rs`, `limits.rs`, `measured.rs`, `project.rs`, `shop.rs` and
-//! `commands.rs`.
+//! `folder.rs` first, then `kind.rs`, `layout.rs`, `settings.rs`, `limits.rs`, `measured.rs`,
+//! `project.rs`, `shop.rs` and `commands.rs`.
 
 #[doc(hidden)] // for the program `splitbrain`
 pub mod commands;
@@ -30,6 +30,10 @@ mod compat;
 #[doc(hidden)] // for the program and the gate
 pub mod folder;
 mod incident;
+#[doc(hidden)] // for tests
+pub mod kind;
+mod language;
+mod layout;
 mod limits;
 mod measured;
 #[doc(hidden)] // for the gate

@@ -6,7 +6,7 @@
 //!
 //! The project is defined in `course/store/`, starting with `project.toml`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use serde::Deserialize;
@@ -14,6 +14,8 @@ use splitbrain_builder::at_step;
 
 pub use crate::folder::Files;
 use crate::folder::{Folder, exercises, header};
+use crate::kind::{Kind, Package};
+use crate::layout::{Layout, SOLUTIONS};
 use crate::{Bug, Settings};
 
 /// The name of the project, of its folder and of its program.
@@ -191,20 +193,30 @@ impl Stage {
         let Planned { name, title, built, result, modules, steps } = planned;
         let text = text(&format!("stages/{name}.md"));
         let text = if steps.is_empty() { text.unwrap_or_default() } else { text? };
-        let steps = steps.into_iter().map(|it| step(it.leak(), text)).collect::<Result<_, _>>()?;
+        let steps = steps.into_iter().map(|step| read_step(step.leak(), &name, text));
+        let steps = steps.collect::<Result<_, _>>()?;
         Ok(Self { number, name, title, built, result, modules, text, steps })
     }
 }
 
-fn step(name: &'static str, readme: &'static str) -> Result<Folder, String> {
+fn read_step(name: &'static str, stage: &str, readme: &'static str) -> Result<Folder, String> {
     let file = format!("steps/{name}.toml");
     let settings = Settings::parse(text(&file)?).map_err(|why| format!("{file}: {why}"))?;
     let exercise = settings.exercise(name).map_err(|why| format!("{file}: {why}"))?;
     let wrong = below("wrong").filter(|(_, patch)| header(patch, "step") == Ok(name));
     let bugs = wrong.map(|(file, patch)| bug(file, patch).map_err(|why| format!("{file}: {why}")));
     let bugs = bugs.collect::<Result<Vec<_>, _>>()?.leak();
+    let kind = if !settings.trials.is_empty() {
+        Kind::SERVER_STEP
+    } else if exercise.is_function() {
+        Kind::FUNCTION_STEP
+    } else {
+        Kind::STEP
+    };
     Ok(Folder {
         name,
+        kind,
+        layout: layout(name, stage),
         settings,
         exercise,
         readme,
@@ -213,6 +225,27 @@ fn step(name: &'static str, readme: &'static str) -> Result<Folder, String> {
         measured: None,
         bugs,
     })
+}
+
+fn layout(step: &'static str, stage: &str) -> Layout {
+    let solution = Path::new(SOLUTIONS).join(STORE).join(stage);
+    Layout {
+        home: STORE.into(),
+        source: Path::new(STORE).join("src/main.rs"),
+        package: STORE,
+        program: STORE,
+        instructions: stage_instructions(stage),
+        heading: step,
+        todo: format!("TODO {step}"),
+        solution_home: solution.clone(),
+        solution,
+        bug_list: None,
+    }
+}
+
+/// The page in a lab that describes all steps of a stage.
+pub(crate) fn stage_instructions(stage: &str) -> PathBuf {
+    Path::new(STORE).join("stages").join(format!("{stage}.md"))
 }
 
 /// A wrong program, as a learner sees it among the typical mistakes.
@@ -243,11 +276,22 @@ pub(crate) fn lessons() -> impl Iterator<Item = &'static Folder> + Clone {
     exercises().iter().chain(crate::shop::all()).chain(project().steps())
 }
 
+/// Separates the steps of the store from the exercises, keeping their order.
+pub(crate) fn steps_and_exercises<'a>(all: &[&'a Folder]) -> (Vec<&'a Folder>, Vec<&'a Folder>) {
+    all.iter().partition(|folder| folder.kind.package == Package::Store)
+}
+
 impl Folder {
     /// The stage of the project, if this is one of its steps.
     pub fn stage(&self) -> Option<&'static Stage> {
         let mut stages = project().stages.iter();
         stages.find(|stage| stage.steps.iter().any(|step| step.name == self.name))
+    }
+
+    /// The steps whose work this one builds on. An exercise has none.
+    pub(crate) fn earlier_steps(&self) -> impl Iterator<Item = &'static Self> + Clone + use<> {
+        let position = project().steps().position(|step| step.name == self.name);
+        project().steps().take(position.unwrap_or(0))
     }
 
     /// The required step to which this optional one leads.

@@ -4,12 +4,16 @@
 //! and its test is a `system.toml`. Its files are in `course/shop/<name>/`. All of them share
 //! `course/shop/given/` and a few files from `demos/shop`.
 
+use std::path::Path;
 use std::sync::OnceLock;
 
 use splitbrain_builder::{Unmarked, unmarked};
 
 use crate::folder::{Files, Folder, header};
 use crate::incident::{self, Incident};
+use crate::kind::Kind;
+pub use crate::language::Language;
+use crate::layout::{BUG_LIST, Layout, SOLUTIONS};
 use crate::{Bug, Settings};
 
 /// The name of the track, and of its folder.
@@ -17,39 +21,9 @@ pub const SHOP: &str = "shop";
 /// The SQL files that an exercise may give the learner to edit.
 const SQL_FILES: [&str; 3] = ["schema.sql", "pre-deploy.sql", "post-deploy.sql"];
 
-/// The language of a learner's service.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub enum Language {
-    /// axum and tokio-postgres
-    Rust,
-    /// Express and pg
-    #[value(name = "javascript", alias = "js")]
-    JavaScript,
-}
-
-impl Language {
-    /// Both languages.
-    pub const ALL: [Self; 2] = [Self::Rust, Self::JavaScript];
-
-    /// The file with the service.
-    pub const fn main(self) -> &'static str {
-        match self {
-            Self::Rust => "main.rs",
-            Self::JavaScript => "main.js",
-        }
-    }
-
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Rust => "Rust",
-            Self::JavaScript => "JavaScript",
-        }
-    }
-}
-
 /// The exercises of the shop track, in order.
 pub fn exercises() -> &'static [Folder] {
-    &all()[..all().partition_point(|it| !it.is_incident())]
+    &all()[..all().partition_point(|folder| folder.kind == Kind::SERVICE)]
 }
 
 /// The incidents, which form the next track.
@@ -81,8 +55,11 @@ fn read(short: &'static str) -> Result<Folder, String> {
         let name = path.strip_prefix(&wrong)?.strip_suffix(".patch")?;
         Some(bug(name, patch).map_err(|why| format!("{path}: {why}")))
     });
+    let kind = if text(short, incident::FILE).is_empty() { Kind::SERVICE } else { Kind::INCIDENT };
     Ok(Folder {
         name,
+        kind,
+        layout: layout(name, short, &kind),
         exercise: settings.exercise(name)?,
         settings,
         readme: text(short, "README.md"),
@@ -91,6 +68,23 @@ fn read(short: &'static str) -> Result<Folder, String> {
         measured: None,
         bugs: bugs.collect::<Result<Vec<_>, _>>()?.leak(),
     })
+}
+
+fn layout(name: &'static str, short: &str, kind: &Kind) -> Layout {
+    let home = Path::new(SHOP).join(short);
+    let solution = Path::new(SOLUTIONS).join(&home);
+    Layout {
+        source: home.join(Language::Rust.main()),
+        package: "",
+        program: name,
+        instructions: home.join("README.md"),
+        heading: "Your task",
+        todo: "TODO".into(),
+        solution_home: solution.clone(),
+        solution,
+        bug_list: (!kind.hides_cause).then(|| home.join(BUG_LIST)),
+        home,
+    }
 }
 
 fn bug(name: &'static str, patch: &'static str) -> Result<Bug, String> {
@@ -106,16 +100,6 @@ fn text(short: &str, file: &str) -> &'static str {
 }
 
 impl Folder {
-    /// Whether it is an exercise on the shop.
-    pub fn is_shop(&self) -> bool {
-        !self.settings.checks.is_empty()
-    }
-
-    /// Whether it is a shop exercise that shows only the symptoms of its bug.
-    pub fn is_incident(&self) -> bool {
-        self.is_shop() && !self.shop_test(incident::FILE).is_empty()
-    }
-
     pub(crate) fn incident(&self) -> Incident {
         toml::from_str(self.shop_test(incident::FILE)).expect("tests parse it")
     }
@@ -187,7 +171,7 @@ mod tests {
         for folder @ Folder { name, settings, .. } in all() {
             for language in Language::ALL {
                 let has_todo = folder.shop_skeleton(language)[language.main()].contains("TODO");
-                assert_eq!(has_todo, !folder.is_incident(), "{name}");
+                assert_eq!(has_todo, !folder.kind.hides_cause, "{name}");
                 assert!(
                     !folder.shop_solution(language)[language.main()].contains("TODO"),
                     "{name}"

@@ -4,8 +4,9 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
-use crate::folder::Folder;
-use crate::project::{lessons, project};
+use crate::folder::{Folder, exercises};
+use crate::project::project;
+use crate::shop;
 
 /// Exercises that belong together, or the steps of the project.
 #[derive(Deserialize)]
@@ -32,9 +33,8 @@ pub(crate) fn tracks() -> &'static [Track] {
         let text = splitbrain_sources::text("course/tracks.toml").unwrap_or_default();
         let mut all = toml::from_str::<File>(text).expect("a test reads it").track;
         for (number, track) in (1..).zip(&mut all) {
-            track
-                .lessons
-                .extend(lessons().filter(|it| !it.is_step() && it.settings.order / 100 == number));
+            let all = exercises().iter().chain(shop::all());
+            track.lessons.extend(all.filter(|folder| folder.settings.order / 100 == number));
         }
         all.last_mut().expect("there are tracks").lessons.extend(project().steps());
         all
@@ -53,13 +53,14 @@ impl Track {
     }
 
     pub(crate) fn is_project(&self) -> bool {
-        self.lessons.first().is_some_and(|folder| folder.is_step())
+        self.lessons.first().copied() == project().steps().next()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::project::lessons;
 
     #[test]
     fn the_tracks_are_short_and_have_every_lesson_once() {

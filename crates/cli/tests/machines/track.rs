@@ -154,7 +154,7 @@ fn publish_a_postmortem(lab: &Path) {
 #[test]
 fn incidents_accept_other_designs() {
     let lab = lab("track-designs");
-    for incident in chosen().filter(|it| it.is_incident()) {
+    for incident in chosen().filter(|exercise| incidents().contains(exercise)) {
         let designs = format!("{ROOT}/course/shop/{}/second", incident.short_name());
         for entry in fs::read_dir(designs).unwrap() {
             put(&lab, incident, &patched(incident, entry.unwrap().path().to_str().unwrap()).0);

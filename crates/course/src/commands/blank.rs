@@ -12,10 +12,11 @@ use splitbrain_core::SharedSort;
 use super::encoded::{ENCODED, PLAIN};
 use super::function::blank_impl;
 use crate::folder::Folder;
+use crate::kind::Harness;
 
 /// The blank page of an exercise; `None` if the skeleton has no node.
 pub(super) fn page(folder: &Folder) -> Option<String> {
-    if folder.is_function() {
+    if folder.kind.harness == Harness::Function {
         return super::function::blank_page(folder.skeleton);
     }
     let lines = || folder.skeleton.lines();

@@ -29,6 +29,7 @@ use super::outcome::{ENDLESS, Outcome, Refused, Step, last_lines};
 use super::snapshot::Snapshot;
 use super::{encoded, places, prints};
 use crate::folder::Folder;
+use crate::kind::Package;
 use crate::tracks::tracks;
 
 /// The file of a program, or the reason why there is none.
@@ -180,23 +181,10 @@ impl Build<'_> {
 
     fn with_cargo(&self, target: Target<'_>, files: &Path, desk: &Path) -> Result<Built> {
         let package = files.join(places::package(self.folder));
-        if target.main.is_some() && self.folder.is_step() {
+        if target.main.is_some() {
             let original = self.root.join(places::package(self.folder));
-            let text = manifest::of_store_copy(&self.snapshot.manifest, target.name, &original)?;
-            places::write(&package.join(manifest::FILE), text)?;
+            places::write(&package.join(manifest::FILE), self.manifest_of_copy(target)?)?;
             if let Ok(lock) = foreign::text(&original, "Cargo.lock".as_ref()) {
-                places::write(&package.join("Cargo.lock"), lock)?;
-            }
-        } else if target.main.is_some() {
-            let sources = match target.more {
-                [] => self.root.join(places::LIBRARY),
-                _ => workspace::program()?.root,
-            };
-            let program = (target.name, &*places::source(self.folder));
-            let ours = (&*sources.join("crates"), target.more);
-            let text = manifest::of_copy(&self.snapshot.manifest, program, self.root, ours)?;
-            places::write(&package.join(manifest::FILE), text)?;
-            if let Ok(lock) = foreign::text(self.root, "Cargo.lock".as_ref()) {
                 places::write(&package.join("Cargo.lock"), lock)?;
             }
         }
@@ -206,12 +194,27 @@ impl Build<'_> {
         };
         cargo.current_dir(package).args(["rustc", "--bin", target.name, "--target-dir"]).arg(desk);
         self.for_people(&mut cargo);
-        if self.folder.is_step() {
+        let directory = self.folder.layout.package;
+        if !directory.is_empty() {
             // Stories and errors name files by their paths in the lab folder.
-            cargo.args(["--", "--remap-path-prefix=src=store/src"]);
+            cargo.arg("--").arg(format!("--remap-path-prefix=src={directory}/src"));
         }
         workspace::forget_this_package(&mut cargo);
         self.compile("cargo", &mut cargo, desk.join("debug").join(target.name))
+    }
+
+    fn manifest_of_copy(&self, target: Target<'_>) -> Result<String> {
+        let known = &self.snapshot.manifest;
+        if self.folder.kind.package == Package::Store {
+            let original = self.root.join(places::package(self.folder));
+            return manifest::of_store_copy(known, target.name, &original);
+        }
+        let sources = match target.more {
+            [] => self.root.join(places::LIBRARY),
+            _ => workspace::program()?.root,
+        };
+        let program = (target.name, &*places::source(self.folder));
+        manifest::of_copy(known, program, self.root, (&sources.join("crates"), target.more))
     }
 
     /// Has cargo report its errors and its progress in the form that `compile` reads.

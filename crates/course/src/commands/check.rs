@@ -112,7 +112,7 @@ impl Check<'_> {
             if let Err(why) = &noted {
                 text += &pages::not_kept(why);
             }
-            if examined.outcome.wins(folder.goal()) {
+            if examined.outcome.wins(folder.kind.goal) {
                 let how = "Add one sentence to your portfolio with: splitbrain note \"...\"";
                 let news = note::reminder(&self.lab, folder, how) + &milestone(&self.lab, folder);
                 text.extend((!news.is_empty()).then(|| format!("\n{news}")));

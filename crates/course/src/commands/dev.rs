@@ -17,6 +17,7 @@ use splitbrain_lab::{write_err, write_out};
 
 use super::lab;
 use crate::folder::{Folder, exercises};
+use crate::project::steps_and_exercises;
 
 #[derive(Args, Debug)]
 pub struct Dev {
@@ -87,10 +88,8 @@ fn named(names: &[String]) -> Result<Vec<&'static Folder>> {
         return Ok(exercises().iter().collect());
     }
     let all: Vec<&Folder> = names.iter().map(|name| lab::find(name)).collect::<Result<_>>()?;
-    ensure!(
-        !all.iter().any(|it| it.is_step()),
-        "cannot mutate a project step because it has no separate solution"
-    );
+    let (steps, _) = steps_and_exercises(&all);
+    ensure!(steps.is_empty(), "cannot mutate a project step because it has no separate solution");
     Ok(all)
 }
 

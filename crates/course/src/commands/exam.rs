@@ -21,7 +21,7 @@ use super::outcome::{Outcome, Step};
 use super::snapshot::{Links, Snapshot, Version};
 use super::{journal, places, text_and_status};
 use crate::folder::Folder;
-use crate::project::project;
+use crate::kind::{Harness, Package};
 
 /// Gets the name of the exercise or step that is being graded, and its progress.
 pub(super) type Tell<'a> = &'a (dyn Fn(&'static str, Step) + Sync);
@@ -69,11 +69,11 @@ impl<'a> Exam<'a> {
         let built = self.build(lab, folder, &snapshot)?;
         let outcome = self.run(lab, folder, &built, last)?;
         let mut examined = Examined { outcome, snapshot, broken: None, earlier: Vec::new() };
-        if !folder.is_step() || folder.is_optional() || !examined.outcome.wins(Medal::Proven) {
+        if folder.is_optional() || !examined.outcome.wins(Medal::Proven) {
             return Ok(examined);
         }
         let version = examined.snapshot.version();
-        for step in project().required().take_while(|step| step.name != folder.name) {
+        for step in folder.earlier_steps().filter(|step| !step.is_optional()) {
             let outcome = match self.known.get(step.name) {
                 Some(known) => known.clone(),
                 None if lab.held_by(step, &version).contains(&Medal::Efficient) => continue,
@@ -88,7 +88,7 @@ impl<'a> Exam<'a> {
                 return Ok(examined);
             }
         }
-        let is_first = project().steps().next().is_some_and(|step| step.name == folder.name);
+        let is_first = folder.earlier_steps().next().is_none();
         if let (Outcome::Graded(graded), false) = (&mut examined.outcome, is_first) {
             graded.screen += "                all earlier steps still pass\n";
         }
@@ -104,7 +104,10 @@ impl<'a> Exam<'a> {
         let Self { foreign, stop, tell, style: Style { colour, .. }, .. } = *self;
         let (root, tell) = (&*lab.root, &|step| tell(name, step));
         let build = Build { root, folder, snapshot, colour, foreign, stop, tell };
-        let built = if folder.is_shop() { build.service() } else { build.program() }?;
+        let built = match folder.kind.package {
+            Package::Exercises | Package::Store => build.program()?,
+            Package::Shop => build.service()?,
+        };
         self.built = Some((name, version, built.clone()));
         self.known.clear();
         Ok(built)
@@ -127,11 +130,11 @@ impl<'a> Exam<'a> {
             salt.map_or_else(|| folder.exercise.clone(), |it| salted(&folder.exercise, it));
         let job = Job { lab, folder, exercise, prove: last == Medal::Proven, style, foreign };
         let tell = &|step| tell(folder.name, step);
-        let outcome = match (folder.is_shop(), folder.is_real()) {
-            _ if folder.is_incident() => job.run_incident(stop, tell),
-            (true, _) => job.run_shop(program, stop, tell),
-            (_, true) => job.run_servers(program, stop, tell)?,
-            _ => job.run(program, stop, tell)?,
+        let outcome = match folder.kind.harness {
+            Harness::Simulator | Harness::Function => job.run(program, stop, tell)?,
+            Harness::Servers => job.run_servers(program, stop, tell)?,
+            Harness::System => job.run_shop(program, stop, tell),
+            Harness::Incident => job.run_incident(stop, tell),
         };
         self.known.insert(folder.name, outcome.clone());
         Ok(outcome)
@@ -156,7 +159,7 @@ impl Examined {
                 let attempt =
                     journal::Attempt { folder, graded, snapshot: &self.snapshot, is_first };
                 kept = kept.and(attempt.note_repairs(&lab.root));
-                if folder.is_step() {
+                if folder.kind.package == Package::Store {
                     kept = kept.and(super::grades::save(&lab.root, &self.snapshot, graded));
                 }
                 if broken.is_none() {

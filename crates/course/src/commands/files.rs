@@ -7,8 +7,8 @@ use anyhow::{Context, Result};
 use splitbrain_lab::write_err;
 
 use super::edition::Edition;
-use super::places::{self, LIBRARY, OUR_TEXT, list_of_bugs, source};
-use super::texts::{readme, stage_text, wrong_ways};
+use super::places::{self, LIBRARY, OUR_TEXT, source};
+use super::texts::{readme, stage_text, write_bug_list};
 use super::{manifest, starters};
 use crate::folder::exercises;
 use crate::project::{STORE, project};
@@ -52,7 +52,7 @@ pub(super) fn write_files(root: &Path) -> Result<()> {
     for folder in exercises() {
         let source = source(folder);
         write(&places::starter(folder), folder.skeleton)?;
-        write(&list_of_bugs(folder), &wrong_ways(folder))?;
+        write_bug_list(root, folder)?;
         if !root.join(&source).exists() {
             write(&source, folder.skeleton)?;
         }

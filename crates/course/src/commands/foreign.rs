@@ -253,8 +253,9 @@ fn needed(theirs: &Path, programs: &[&Folder]) -> Result<BTreeSet<PathBuf>> {
     let mut paths = BTreeSet::from([manifest::FILE, "Cargo.lock", "exercises"].map(PathBuf::from));
     for folder in programs {
         let snapshot = Snapshot::of(theirs, folder, Links::Skip);
-        paths.extend(folder.is_step().then(|| STORE.into()));
-        if !folder.is_shop() && !manifest::added(&snapshot.manifest, folder).is_empty() {
+        let package = folder.layout.package;
+        paths.extend((!package.is_empty()).then(|| package.into()));
+        if !manifest::added(&snapshot.manifest, folder).is_empty() {
             // The added packages may be anywhere in the folder.
             let entries = fs::read_dir(theirs)?.flatten().filter(|it| is_copied(&it.path()));
             paths.extend(entries.map(|entry| entry.file_name().into()));

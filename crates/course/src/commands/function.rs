@@ -8,21 +8,10 @@ use splitbrain_sim::Variety;
 
 use crate::project::lessons;
 
-/// Why a verdict on a function cannot be stepped through, changed or viewed.
-pub(super) const NO_RUN: &str =
-    "function exercises have no timeline; the report already shows the full input\n";
-
-pub(super) const STUCK: &str = "your function took more than 10 seconds on a single input.
-Look for an infinite loop, or a loop that scans all earlier data on every call.
-";
-
 /// What the exercise with this name is tested in.
 pub(super) fn trial(exercise: &str) -> &'static str {
-    match lessons().find(|folder| folder.name == exercise) {
-        Some(folder) if folder.is_function() => "input",
-        Some(folder) if folder.is_real() => "real trial",
-        _ => "run",
-    }
+    let folder = lessons().find(|folder| folder.name == exercise);
+    folder.map_or("run", |folder| folder.kind.texts.trial)
 }
 
 /// The inputs of these clusters in words.

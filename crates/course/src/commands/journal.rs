@@ -20,8 +20,7 @@ use super::compiler_hints::without_colours;
 use super::snapshot::{Snapshot, Version};
 use super::{difference, places, starters};
 use crate::folder::Folder;
-use crate::project::{Files, project};
-use crate::shop::Language;
+use crate::project::Files;
 
 const REPAIRS: &str = "repairs";
 const FAILING: &str = ".splitbrain/failing";
@@ -209,22 +208,18 @@ impl Attempt<'_> {
 
     fn is_skeleton(&self) -> bool {
         let Self { folder, snapshot, .. } = self;
-        if folder.is_shop() {
-            let is_given = |(file, text): (String, String)| {
-                snapshot.text(&places::home(folder).join(file)) == text
-            };
-            return Language::ALL
-                .iter()
-                .any(|it| folder.shop_skeleton(*it).into_iter().all(is_given));
-        }
-        let is_starter = |file: &Path, current: &str| {
-            snapshot.text(file) == current || starters::is_released(file, snapshot.text(file))
+        let home = &folder.layout.home;
+        // A step is only concerned with the modules of its stage.
+        let is_relevant = |file: &Path| {
+            let in_package = file.strip_prefix(home).unwrap_or(file);
+            folder.stage().is_none_or(|stage| stage.owns(in_package))
         };
-        let Some(stage) = folder.stage() else {
-            return is_starter(&places::source(folder), folder.skeleton);
+        let is_untouched = |(file, starter): &(PathBuf, String)| {
+            let text = snapshot.text(file);
+            !is_relevant(file) || text == starter || starters::is_released(file, text)
         };
-        let mut given = project().skeleton().into_iter().filter(|it| stage.owns(it.0.as_ref()));
-        given.all(|(file, text)| is_starter(&places::home(folder).join(file), &text))
+        let mut languages = folder.kind.languages.iter();
+        languages.any(|language| starters::files(folder, *language).iter().all(is_untouched))
     }
 
     /// The texts of the program. An included file may be one that the learner does not publish.

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use anyhow::{Context, Result};
 use splitbrain_builder::process::{self, Excess, Lines, Patience};
@@ -35,11 +34,6 @@ pub(super) struct Job<'a> {
     pub(super) foreign: Option<&'a Foreign>,
 }
 
-/// A cluster that takes longer than this never ends. Those of the store have many more events.
-pub(super) fn silence_max(folder: &Folder) -> Duration {
-    Duration::from_secs(if folder.is_step() && !folder.is_function() { 60 } else { 10 })
-}
-
 impl Job<'_> {
     /// Lets the program grade itself.
     pub(super) fn run(
@@ -66,12 +60,9 @@ impl Job<'_> {
             }
         };
         let whole = self.foreign.map(|_| foreign::TIME);
-        let patience = Patience { silence: Some(silence_max(self.folder)), whole };
+        let patience = Patience { silence: Some(self.folder.kind.run_timeout), whole };
         let ended = process::run(&mut command, stop, patience, heard(&line))?;
         match ended.excess {
-            Some(Excess::Silence) if self.folder.is_function() => {
-                return Ok(Outcome::Failed(super::function::STUCK.into()));
-            }
             Some(Excess::Silence) => return Ok(Outcome::Failed(stuck(self.folder))),
             Some(Excess::Memory) => return Ok(Outcome::Failed(GROWS.into())),
             Some(Excess::Time) => return Ok(Outcome::Failed(ENDLESS.into())),
@@ -199,10 +190,13 @@ fn heard<'a>(out: &'a (dyn Fn(&str) -> bool + Sync)) -> Lines<'a> {
 }
 
 fn stuck(folder: &Folder) -> String {
+    if let Some(text) = folder.kind.texts.stuck {
+        return text.into();
+    }
     format!(
         "a simulated run did not finish within {} seconds: a handler probably never \
          returns.\nLook for a loop whose condition never becomes false.\n",
-        silence_max(folder).as_secs()
+        folder.kind.run_timeout.as_secs()
     )
 }
 

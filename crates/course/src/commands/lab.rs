@@ -19,6 +19,7 @@ use super::snapshot::{Links, Snapshot, Version};
 use super::swap::KEPT;
 use super::{files, places, solutions, starters};
 use crate::folder::{Folder, exercises};
+use crate::kind::Package;
 use crate::project::lessons;
 use crate::project::{STORE, Stage, project};
 use crate::shop::{self, SHOP};
@@ -229,11 +230,11 @@ impl Lab {
     /// the shop stands for the one at which the learner is.
     pub(crate) fn named(&self, name: Option<&str>) -> Result<&'static Folder> {
         match name {
-            Some(STORE) if !self.current()?.is_step() => {
+            Some(STORE) if self.current()?.kind.package != Package::Store => {
                 let open = project().steps().find(|step| self.is_open(step));
                 open.or_else(|| project().steps().last()).context("the project has no steps")
             }
-            Some(SHOP) if !self.current()?.is_shop() => {
+            Some(SHOP) if self.current()?.kind.package != Package::Shop => {
                 let open = shop::exercises().iter().find(|it| self.is_open(it));
                 open.or_else(|| shop::exercises().last()).context("the shop has no exercises")
             }
@@ -284,7 +285,7 @@ impl Lab {
 
     /// Whether any version of the program has opened the next exercise or step.
     pub(crate) fn is_done(&self, folder: &Folder) -> bool {
-        self.has(folder, folder.goal()) || folder.leads_to().is_some_and(|it| self.is_done(it))
+        self.has(folder, folder.kind.goal) || folder.leads_to().is_some_and(|it| self.is_done(it))
     }
 
     /// Whether all steps of a stage are done.
@@ -322,7 +323,8 @@ impl Lab {
     /// Those of the same track come first.
     pub(crate) fn next(&self, after: &Folder) -> Option<&'static Folder> {
         let later = lessons().skip_while(|folder| folder.name != after.name).skip(1);
-        let alike = later.chain(lessons()).filter(|it| it.is_step() == after.is_step());
+        let alike =
+            later.chain(lessons()).filter(|it| it.stage().is_some() == after.stage().is_some());
         let near = alike.clone().filter(|it| Track::of(after).has(it.name));
         near.chain(alike).chain(project().steps()).find(|folder| self.is_open(folder))
     }

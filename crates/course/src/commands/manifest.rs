@@ -13,6 +13,7 @@ use toml::{Table, Value};
 
 use super::places::{self, LIBRARY};
 use crate::folder::{Folder, exercises};
+use crate::kind::{Package, STORE_CRATES};
 use crate::project::STORE;
 
 /// The name of the file.
@@ -23,8 +24,6 @@ pub(super) const OF_STORE: &str = include_str!("store.toml");
 /// The name of the package with the exercises.
 const LAB: &str = "lab";
 const DEPENDENCIES: &str = "dependencies";
-/// The dependencies that the compiled library has for an exercise, and for the store.
-const GIVEN: [&[&str]; 2] = [&["serde", "splitbrain"], &["serde", "serde_json", "splitbrain"]];
 /// The keys that do not change what a program does.
 const NEUTRAL: [&str; 12] = [
     "dev-dependencies",
@@ -55,8 +54,10 @@ pub(super) struct Changes {
 impl Changes {
     /// The changes in this manifest of an exercise or a step.
     pub(super) fn of(text: &str, folder: &Folder) -> Result<Self> {
-        let (name, ours) =
-            if folder.is_step() { (STORE, OF_STORE.into()) } else { (LAB, of_lab("")?) };
+        let (name, ours) = match folder.kind.package {
+            Package::Store => (STORE, OF_STORE.into()),
+            Package::Exercises | Package::Shop => (LAB, of_lab("")?),
+        };
         // Cargo says what is wrong with a manifest that cannot be read.
         let [mut own, mut ours] = [text, &ours].map(|it| it.parse::<Table>().unwrap_or_default());
         let (added, opt_level) = (added(text, folder), take_level(&mut own, name));
@@ -75,13 +76,14 @@ impl Changes {
 
 /// The packages that the program can use without cargo.
 pub(super) fn given(folder: &Folder) -> &'static [&'static str] {
-    GIVEN[usize::from(folder.is_step())]
+    folder.kind.provided_crates.unwrap_or_default()
 }
 
 /// The dependencies of a manifest, except the given ones.
 pub(super) fn added(text: &str, folder: &Folder) -> Table {
+    let Some(provided) = folder.kind.provided_crates else { return Table::new() };
     let mut all = dependencies(text);
-    all.retain(|name, _| !given(folder).contains(&name) && !is_ours(name));
+    all.retain(|name, _| !provided.contains(&name) && !is_ours(name));
     all
 }
 
@@ -178,7 +180,7 @@ fn with_added(ours: &str, theirs: &str) -> String {
         let head = format!("\n[{table}]\n");
         let all = theirs.parse::<Table>().unwrap_or_default().remove(table);
         let mut all = all.and_then(|all| all.as_table().cloned()).unwrap_or_default();
-        all.retain(|name, _| !GIVEN[1].contains(&name));
+        all.retain(|name, _| !STORE_CRATES.contains(&name));
         let lines = all.iter().map(|(name, value)| format!("{} = {value}\n", Value::from(&**name)));
         text = text.replacen(&head, &format!("{head}{}", lines.collect::<String>()), 1);
     }

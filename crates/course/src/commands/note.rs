@@ -48,7 +48,7 @@ pub(super) fn prompt(lab: &Lab, folder: &Folder) -> Result<String> {
 fn undescribed(lab: &Lab, folder: &Folder) -> Option<(PathBuf, Repair)> {
     let (directory, repair) = bug_fixes(&lab.root).next_back()?;
     // An incident gets a post-mortem instead.
-    (repair.exercise == folder.name && !folder.is_incident() && !directory.join(NOTE).exists())
+    (repair.exercise == folder.name && !folder.kind.hides_cause && !directory.join(NOTE).exists())
         .then_some((directory, repair))
 }
 

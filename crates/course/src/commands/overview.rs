@@ -10,7 +10,7 @@ use super::lab::Lab;
 use super::paths::{hours, paths};
 use super::{places, shift};
 use crate::folder::Folder;
-use crate::project::{STORE, project};
+use crate::project::{STORE, project, steps_and_exercises};
 use crate::tracks::{Track, tracks};
 
 /// What the stars of a list mean.
@@ -67,7 +67,7 @@ fn stages(lab: &Lab) -> String {
         let done = stage.steps.iter().filter(|step| lab.is_done(step)).count();
         let minutes: u32 = stage.steps.iter().map(|step| step.settings.minutes).sum();
         // An optional step is done once the step that it prepares for has passed.
-        let passed = stage.steps.iter().filter(|step| lab.has(step, step.goal())).count();
+        let passed = stage.steps.iter().filter(|step| lab.has(step, step.kind.goal)).count();
         let note = match done - passed {
             _ if lab.is_ours(stage) => ", our version".into(),
             0 => String::new(),
@@ -108,8 +108,8 @@ fn stars(lab: &Lab, folder: &Folder) -> String {
 
 /// `2 exercises and 1 step`
 pub(super) fn counted(folders: &[&Folder]) -> String {
-    let steps = folders.iter().filter(|folder| folder.is_step()).count();
-    let kinds = [(folders.len() - steps, "exercise"), (steps, "step")].into_iter();
+    let (steps, exercises) = steps_and_exercises(folders);
+    let kinds = [(exercises.len(), "exercise"), (steps.len(), "step")].into_iter();
     let kinds = kinds.filter(|it| it.0 > 0).map(|(count, what)| plural(count as u64, what));
     kinds.collect::<Vec<_>>().join(" and ")
 }

@@ -16,7 +16,8 @@ use super::lab::Tried;
 use super::outcome::{Outcome, Refused, Step};
 use super::shop_texts;
 use crate::folder::Folder;
-use crate::project::{Files, lessons, project};
+use crate::kind::{Harness, Package};
+use crate::project::{Files, lessons};
 
 /// Aligning descriptions with a longer command than this would push them off the screen.
 const ALIGNED_MAX: usize = 44;
@@ -75,14 +76,17 @@ pub(super) fn next(graded: &Graded, noted: &anyhow::Result<()>) -> String {
         return graded.problem().map_or_else(String::new, explain);
     }
     let mut steps = Vec::new();
-    let incident = crate::shop::incidents().iter().find(|it| it.name == name);
-    if let Some(folder) = incident.filter(|_| graded.run.is_some() && graded.seed.is_some()) {
+    let folder = lessons().find(|folder| folder.name == name);
+    let harness = folder.map(|folder| folder.kind.harness);
+    let has_dashboard =
+        harness == Some(Harness::Incident) && graded.run.is_some() && graded.seed.is_some();
+    if let Some(folder) = folder.filter(|_| has_dashboard) {
         steps.push(("splitbrain view".into(), "open the dashboard for this run"));
         steps.push((shop_texts::replay_command(folder, graded.seed), "test a hypothesis"));
     } else if let Some(run) = &graded.run {
         let run = runs::short(Path::new(run));
         let run = run.file_name().and_then(|name| name.to_str()).unwrap_or(runs::LATEST);
-        steps.push(if lessons().any(|it| it.name == name && it.is_real()) {
+        steps.push(if harness == Some(Harness::Servers) {
             (format!("splitbrain view {run}"), "open this run in a browser")
         } else {
             (format!("splitbrain replay {run}"), "show all events and their causes")
@@ -183,8 +187,7 @@ pub(super) fn hint(
         );
     };
     // A step tests what the earlier ones have built, too. The nearest one has the best hints.
-    let earlier = project().steps().take_while(|it| folder.is_step() && it.name != folder.name);
-    let of_earlier = || earlier.filter_map(|step| step.hints(finding)).last();
+    let of_earlier = || folder.earlier_steps().filter_map(|step| step.hints(finding)).last();
     let Some(hint) = folder.hints(finding).or_else(of_earlier) else {
         return format!(
             "there are no hints for {finding} here; 'splitbrain explain {finding}' describes it\n"
@@ -198,11 +201,11 @@ pub(super) fn hint(
             let number = if at == 0 { format!("{level}.") } else { "  ".into() };
             _ = writeln!(text, "  {number} {line}");
         }
-        if folder.is_incident() {
+        if folder.kind.hides_cause {
             text += &shop_texts::incident_hint(folder, level);
         }
         // The story of a service fills a screen.
-        if level == 2 && !tried.story.is_empty() && !folder.is_shop() {
+        if level == 2 && !tried.story.is_empty() && folder.kind.package != Package::Shop {
             text += "     In your run:\n";
             let room = columns.saturating_sub(8);
             for line in tried.story.iter().flat_map(|line| wrapped(line, room, 6)) {
@@ -210,13 +213,12 @@ pub(super) fn hint(
             }
         }
     }
-    text += match HINTS.saturating_sub(last) {
-        0 => "  This is the last hint.\n",
-        1 if folder.is_incident() => "  The next hint explains what the evidence shows.\n",
-        1 => "  The next hint reveals the fix.\n",
-        _ => "  The next hint shows where to look.\n",
+    let outlook = match HINTS.saturating_sub(last) {
+        0 => "This is the last hint.",
+        1 => folder.kind.texts.last_hint,
+        _ => "The next hint shows where to look.",
     };
-    text
+    format!("{text}  {outlook}\n")
 }
 
 /// The page on a measured cost, with the exercises that limit it.
@@ -275,11 +277,11 @@ pub(super) fn board(folder: &Folder, tried: &Tried, columns: usize) -> String {
     if folder.bugs.is_empty() {
         return format!("no bugs were planted in our solution to {}\n", folder.name);
     }
-    if folder.is_incident() && !tried.medals.contains(&Medal::Correct) {
+    if folder.kind.hides_cause && !tried.medals.contains(&Medal::Correct) {
         return "the incorrect fixes would give away the cause, so solve the incident first\n"
             .into();
     }
-    let what = if folder.is_shop() { "Incorrect fixes" } else { "Planted bugs" };
+    let what = folder.kind.texts.bugs;
     let mut text = format!("{what} for {}, and the findings that reveal them:\n", folder.name);
     for bug in folder.bugs {
         let finding = tried.finding.as_deref();
@@ -297,12 +299,8 @@ pub(super) fn board(folder: &Folder, tried: &Tried, columns: usize) -> String {
             folder.bugs.len()
         );
     }
-    if !folder.is_step() && !folder.is_incident() {
-        _ = writeln!(
-            text,
-            "This list is also in {}",
-            super::places::list_of_bugs(folder).display()
-        );
+    if let Some(list) = &folder.layout.bug_list {
+        _ = writeln!(text, "This list is also in {}", list.display());
     }
     text
 }

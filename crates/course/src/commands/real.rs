@@ -38,7 +38,6 @@ warning: with --real, the shop and the store's servers are NOT sandboxed. They
 run as your user and can access your files, your environment variables and the
 network. This is a fresh test: only the medals are compared.
 ";
-pub(super) const NO_REPLAY: &str = "a run on real servers cannot be replayed or changed\n";
 const ATTEMPTS: u32 = 3;
 
 /// The grading of one step.
@@ -64,7 +63,8 @@ pub fn grade_servers(site: &Site<'_>, step: &Folder, grader: &Grader<'_>) -> Res
 
 /// For the code of another person: warns if real servers will run, or else returns their steps.
 pub(super) fn announce(folders: &[&Folder], are_allowed: bool) -> Result<Vec<&'static str>> {
-    let real = Vec::from_iter(folders.iter().filter(|it| it.is_unconfined()).map(|it| it.name));
+    let real = folders.iter().filter(|folder| !folder.kind.is_sandboxed);
+    let real = Vec::from_iter(real.map(|folder| folder.name));
     if are_allowed && !real.is_empty() {
         write_err(UNCONFINED)?;
         return Ok(Vec::new());

@@ -52,7 +52,8 @@ use super::real::extensions::Extension;
 use super::snapshot::{Links, Snapshot};
 use super::{Meter, extensions, grades, overview, places, postmortem, text_and_status};
 use crate::folder::Folder;
-use crate::project::{STORE, lessons};
+use crate::kind::{Harness, Package};
+use crate::project::{STORE, lessons, project, steps_and_exercises};
 use claims::{Claim, Claims};
 use export::Export;
 use portfolio::Portfolio;
@@ -151,7 +152,7 @@ pub fn report(options: &Report) -> Result<u8> {
         contents(&portfolio),
         leftover_instructions(&portfolio) + &advice(&portfolio),
         portfolio.command(),
-        if folders.iter().any(|it| it.is_step()) { EXPORT } else { "" }
+        if portfolio.has_store() { EXPORT } else { "" }
     ))?;
     Ok(0)
 }
@@ -187,8 +188,8 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
     let page = page::page(portfolio.title(), &markdown::html(&text, &lab.root), claims);
     places::write(&lab.root.join(PAGE), page)?;
     Readme::read(&lab.root)?.write(&lab.root, &text)?;
-    let (url, has_shop) =
-        (lab.state.splitbrain_url.as_deref(), portfolio.folders.iter().any(|it| it.is_shop()));
+    let url = lab.state.splitbrain_url.as_deref();
+    let has_shop = portfolio.folders.iter().any(|folder| folder.kind.package == Package::Shop);
     repository::write_workflow(
         &lab.root,
         url,
@@ -211,8 +212,9 @@ fn advice(
     if lab.state.splitbrain_url.is_none() {
         text += "To tell readers where to get splitbrain, add --splitbrain-url URL.\n";
     }
+    let (steps, _) = steps_and_exercises(folders);
     for (heading, section) in design::QUOTED.iter().zip(design) {
-        if section.is_empty() && folders.iter().any(|it| it.is_step()) {
+        if section.is_empty() && !steps.is_empty() {
             _ = writeln!(
                 text,
                 "{} has no text under the heading {heading}, or only a placeholder.",
@@ -220,7 +222,7 @@ fn advice(
             );
         }
     }
-    for folder in folders.iter().filter(|it| it.is_incident()) {
+    for folder in folders.iter().filter(|folder| folder.kind.hides_cause) {
         text += &postmortem::advice(&lab.root, &postmortem::file(folder)).unwrap_or_else(|| {
             format!("The runs for your post-mortem are in portfolio/{}/.\n", folder.name)
         });
@@ -244,8 +246,8 @@ fn advice(
 
 /// Names the files that still have the course's TODO comments for finished steps.
 fn leftover_instructions(Portfolio { lab, store, .. }: &Portfolio<'_>) -> String {
-    let finished = lessons().filter(|it| it.is_step() && lab.is_done(it));
-    let markers = Vec::from_iter(finished.map(|step| format!("TODO {}:", step.name)));
+    let finished = project().steps().filter(|step| lab.is_done(step));
+    let markers = Vec::from_iter(finished.map(|step| format!("{}:", step.layout.todo)));
     let mut text = String::new();
     for file in store.files.keys().filter(|file| store.is_code(file)) {
         if markers.iter().any(|marker| store.text(file).contains(marker)) {
@@ -279,7 +281,8 @@ fn graded(
              analysis, or a saved design in designs/"
         );
     }
-    if folders.iter().any(|it| it.is_step()) {
+    let (steps, _) = steps_and_exercises(&folders);
+    if !steps.is_empty() {
         claims.extensions = passing_extensions(lab, stop.flag())?;
     }
     lab.save()?;
@@ -296,7 +299,11 @@ fn graded_solutions(
     let tell = |name: &'static str, step| meter.show(name, step);
     let mut exam = Exam::new(session.style, stop, &tell);
     let (mut folders, mut claimed) = (Vec::new(), Vec::new());
-    for folder in lessons().filter(|it| scope == Scope::Everything || it.is_step()) {
+    for folder in lessons() {
+        let is_shared = folder.kind.package == Package::Store;
+        if scope == Scope::Store && !is_shared {
+            continue;
+        }
         let is_expected = may_pass(lab, folder);
         if !is_expected
             && (scope == Scope::Store || !unchecked::may_be_solved(lab, folder, &folders))
@@ -325,7 +332,7 @@ fn graded_solutions(
         if let Some(claim) = claim(lab, folder, &examined, stop)? {
             claimed.push(claim);
             folders.push(folder);
-        } else if is_expected || !folder.is_step() {
+        } else if is_expected || !is_shared {
             let name = folder.name;
             write_err(&format!(
                 "warning: left out {name}, which doesn't pass\n  To see why, run: splitbrain check {name}\n"
@@ -366,16 +373,19 @@ fn may_pass(lab: &Lab, folder: &Folder) -> bool {
         let is_listed = mechanisms::ALL.iter().any(|it| it.test == folder.name);
         return is_listed && lab.has(folder, Medal::Efficient);
     }
+    if lab.has(folder, Medal::Correct) {
+        return true;
+    }
+    let Some(stage) = folder.stage() else {
+        // A failed check takes the medals away, but the learner may have restored their fix since.
+        // Our solution only appears once an exercise has been solved.
+        return lab.root.join(places::solution(folder)).exists();
+    };
     // Steps share their program, so the work on one may have fixed another.
     let is_tried = lab.state.exercise.contains_key(folder.name) && lab.has_begun_project();
     // A server that was adopted early, for an extension, lacks the node that its tests need.
-    let is_adopted = |stage| lab.is_ours(stage) && (!folder.is_real() || lab.is_ready_for(stage));
-    // A failed check takes the medals away, but the learner may have restored their fix since.
-    // Our solution only appears once an exercise has been solved.
-    let was_solved = !folder.is_step() && lab.root.join(places::solution(folder)).exists();
-    was_solved
-        || lab.has(folder, Medal::Correct)
-        || folder.stage().is_some_and(|it| is_tried || is_adopted(it))
+    let can_run = folder.kind.harness != Harness::Servers || lab.is_ready_for(stage);
+    is_tried || (lab.is_ours(stage) && can_run)
 }
 
 /// Retests the extensions that have passed before.

@@ -15,7 +15,6 @@ use splitbrain_sim::Recipe;
 
 use super::build::Build;
 use super::desk::Desk;
-use super::judge::silence_max;
 use super::lab::Lab;
 use super::outcome::last_lines;
 use super::places;
@@ -79,7 +78,7 @@ impl<'a> Rerun<'a> {
     pub(super) fn run_with(&self, words: &[impl AsRef<OsStr>]) -> Result<()> {
         let mut command = Command::new(&self.program);
         command.current_dir(self.root).args(words);
-        let patience = Patience { silence: Some(silence_max(self.folder)), whole: None };
+        let patience = Patience { silence: Some(self.folder.kind.run_timeout), whole: None };
         let ended = process::run(&mut command, &AtomicBool::new(false), patience, UNHEARD)?;
         ensure!(
             ended.status.is_some_and(|status| status.success()),

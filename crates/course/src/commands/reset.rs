@@ -14,7 +14,8 @@ use super::shop_files::{ensure_ours, untouched};
 use super::swap::swap;
 use super::{blank, carried, journal, places, say};
 use crate::folder::{Folder, exercises};
-use crate::project::{STORE, project};
+use crate::kind::Package;
+use crate::project::{STORE, Stage, project};
 use crate::shop::{self, Language, SHOP};
 
 #[derive(Args, Debug)]
@@ -42,12 +43,13 @@ pub fn reset(options: &Reset) -> Result<u8> {
     let mut lab = Lab::here()?;
     let folder = lab.named(options.name.as_deref())?;
     let said = if let Some(language) = options.language {
-        ensure!(folder.is_shop(), "--language only applies to the {SHOP} exercises");
+        let has_choice = folder.kind.languages.len() > 1;
+        ensure!(has_choice, "--language only applies to the {SHOP} exercises");
         match options.name.as_deref() {
             Some(SHOP) => switch_untouched(&lab, language)?,
             _ => reset_service(&lab, folder, language)?,
         }
-    } else if options.carry && folder.is_step() {
+    } else if options.carry && folder.kind.package == Package::Store {
         carried::carry(&mut lab, folder)?
     } else if options.carry {
         carry(&lab, folder)?
@@ -64,12 +66,17 @@ pub fn reset(options: &Reset) -> Result<u8> {
 
 /// Restores the skeleton of an exercise, or of the modules that a step changes.
 pub(super) fn reset_exercise(lab: &Lab, folder: &Folder) -> Result<String> {
-    if let Some(stage) = folder.stage() {
-        return reset_store(lab, &stage.paths().collect::<Vec<_>>());
+    match folder.kind.package {
+        Package::Exercises => reset_file(lab, folder),
+        Package::Shop => reset_service(lab, folder, places::language(&lab.root, folder)),
+        Package::Store => {
+            let paths = Vec::from_iter(folder.stage().into_iter().flat_map(Stage::paths));
+            reset_store(lab, &paths)
+        }
     }
-    if folder.is_shop() {
-        return reset_service(lab, folder, places::language(&lab.root, folder));
-    }
+}
+
+fn reset_file(lab: &Lab, folder: &Folder) -> Result<String> {
     let source = places::source(folder);
     let kept = begin_with(lab, folder, &[(source.clone(), folder.skeleton.into())].into())?;
     Ok(format!("Restored {}; {kept}", source.display()))
@@ -103,13 +110,14 @@ fn switch_untouched(lab: &Lab, language: Language) -> Result<String> {
 
 /// Starts an exercise with nothing but the signatures of the handlers.
 pub(super) fn blank_page(lab: &Lab, folder: &Folder) -> Result<String> {
-    ensure!(
-        !folder.is_step(),
-        "--blank does not apply to the {STORE}, whose skeleton is already blank"
-    );
-    let page = blank::page(folder)
-        .filter(|_| !folder.is_shop())
-        .context("this exercise does not support --blank")?;
+    let page = match folder.kind.package {
+        Package::Exercises => blank::page(folder),
+        Package::Shop => None,
+        Package::Store => {
+            bail!("--blank does not apply to the {STORE}, whose skeleton is already blank")
+        }
+    };
+    let page = page.context("this exercise does not support --blank")?;
     let source = places::source(folder);
     let kept = begin_with(lab, folder, &[(source.clone(), page.into())].into())?;
     Ok(format!("Reset {} to a blank page; {kept}", source.display()))

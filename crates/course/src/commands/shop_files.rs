@@ -11,6 +11,7 @@ use anyhow::{Result, ensure};
 use super::{places, postmortem, texts};
 use crate::folder::Folder;
 use crate::incident;
+use crate::kind::Harness;
 use crate::shop::{Language, SHOP, all, incidents};
 
 pub(super) const SYSTEM: &str = "system.toml";
@@ -105,9 +106,7 @@ pub(super) fn write_all(root: &Path) -> Result<()> {
         }
         update(&home.join("README.md"), &super::shop_texts::readme(folder))?;
         write_test(root, folder, Code::Current)?;
-        if !folder.is_incident() {
-            update(&root.join(places::list_of_bugs(folder)), &texts::wrong_ways(folder))?;
-        }
+        texts::write_bug_list(root, folder)?;
     }
     for folder in incidents() {
         write_test(root, folder, Code::Original)?;
@@ -142,7 +141,7 @@ pub(super) fn write_test(root: &Path, folder: &Folder, code: Code) -> Result<Pat
     };
     let system = folder.shop_test(SYSTEM).replace("SERVICE", &service).replace(PREVIOUS, &previous);
     let home = code.home(folder);
-    if folder.is_incident() {
+    if folder.kind.harness == Harness::Incident {
         write_incident(&root.join(&home), folder, code, &system)?;
         let search = folder.shop_test(incident::SEARCH).replace("SERVICE", &service);
         update(&root.join(&home).join(SEARCH), &search)?;

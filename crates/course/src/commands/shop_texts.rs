@@ -6,22 +6,24 @@ use splitbrain_judges::show::visible::plural;
 
 use super::texts::named_limits;
 use crate::folder::Folder;
+use crate::kind::Harness;
 use crate::shop::all;
 
 /// The check that all exercises have besides those of their system files, and what it demands.
 pub(super) const NO_FAILURE: &str = "no-failure";
 const NONE_FAILS: &str = "no request fails in a fault-free run.";
 
-/// Why a run cannot be stepped through, or changed.
-pub(super) const NO_STEPS: &str =
-    "v steps through this run in a browser; 'splitbrain replay' lists all its calls\n";
-
 /// Shown below a failure in watch mode. An incident's search has no seed, and no dashboard.
 pub(super) fn replay(folder: &Folder, seed: Option<u64>) -> String {
-    if folder.is_incident() && seed.is_some() {
-        return format!("Press v for the dashboard, or run '{}'.\n", replay_command(folder, seed));
+    match folder.kind.harness {
+        Harness::Incident if seed.is_some() => {
+            format!("Press v for the dashboard, or run '{}'.\n", replay_command(folder, seed))
+        }
+        Harness::Incident | Harness::System => {
+            "Run 'splitbrain replay' to see every call and error in full.\n".into()
+        }
+        Harness::Simulator | Harness::Function | Harness::Servers => String::new(),
     }
-    "Run 'splitbrain replay' to see every call and error in full.\n".into()
 }
 
 /// The command that replays the incident or drill that failed with this seed.
@@ -56,17 +58,7 @@ pub(super) fn incident_hint(folder: &Folder, level: usize) -> String {
 /// The text of an exercise with its requirements.
 pub(super) fn readme(folder: &Folder) -> String {
     let Folder { name, settings, exercise, .. } = folder;
-    let count = exercise.clusters.count();
-    let (investigation, runs) = match folder.is_incident() {
-        true => (
-            investigation(folder),
-            format!("the incident and in {} with related failures", plural(count - 1, "drill")),
-        ),
-        false => (
-            String::new(),
-            format!("a scripted run, a fault-free run and {count} runs with faults"),
-        ),
-    };
+    let Wording { investigation, runs, more_runs, closing } = Wording::of(folder);
     let mut text = format!(
         "{}{investigation}\n\n## Requirements\n\nAbout {} minutes: `splitbrain watch {name}`. [The shop's \
          page](../README.md) lists the prerequisites and the provided code.\n\n- **correct**: \
@@ -78,16 +70,41 @@ pub(super) fn readme(folder: &Folder) -> String {
         _ = writeln!(text, "  - `{check}`: {promise}");
     }
     text += &named_limits(&exercise.clusters, |_| "efficient");
-    let runs = if folder.is_incident() { "drills, and a fault and race search" } else { "runs" };
     for more in exercise.all_clusters().skip(1) {
-        _ = writeln!(text, "- **tested**: pass {} more {runs}.", more.count());
+        _ = writeln!(text, "- **tested**: pass {} more {more_runs}.", more.count());
     }
-    if folder.is_incident() {
-        return text
-            + "\nWhen you have fixed it, fill in [POSTMORTEM.md](POSTMORTEM.md) for your portfolio.\n";
+    format!("{text}\n{closing}\n")
+}
+
+/// The parts of a README that differ between an exercise and an incident.
+struct Wording {
+    investigation: String,
+    runs: String,
+    more_runs: &'static str,
+    closing: &'static str,
+}
+
+impl Wording {
+    fn of(folder: &Folder) -> Self {
+        let count = folder.exercise.clusters.count();
+        if folder.kind.harness == Harness::Incident {
+            let drills = plural(count - 1, "drill");
+            return Self {
+                investigation: investigation(folder),
+                runs: format!("the incident and in {drills} with related failures"),
+                more_runs: "drills, and a fault and race search",
+                closing: "When you have fixed it, fill in [POSTMORTEM.md](POSTMORTEM.md) for your \
+                          portfolio.",
+            };
+        }
+        Self {
+            investigation: String::new(),
+            runs: format!("a scripted run, a fault-free run and {count} runs with faults"),
+            more_runs: "runs",
+            closing: "[WRONG-WAYS.md](WRONG-WAYS.md) lists common fixes that do not work. Read it \
+                      afterwards.",
+        }
     }
-    text + "\n[WRONG-WAYS.md](WRONG-WAYS.md) lists common fixes that do not work. Read it \
-         afterwards.\n"
 }
 
 fn investigation(folder: &Folder) -> String {
@@ -104,7 +121,7 @@ fn investigation(folder: &Folder) -> String {
 
 fn promises(folder: &Folder) -> impl Iterator<Item = (&str, &str)> {
     let own = folder.settings.checks.iter().map(|(name, promise)| (&**name, &**promise));
-    own.chain((!folder.is_incident()).then_some((NO_FAILURE, NONE_FAILS)))
+    own.chain((folder.kind.harness == Harness::System).then_some((NO_FAILURE, NONE_FAILS)))
 }
 
 /// The names of all checks.
@@ -117,7 +134,7 @@ pub(super) fn check(name: &str) -> Option<String> {
     let row = |folder: &Folder| {
         let (_, promise) = promises(folder).find(|it| it.0 == name)?;
         let cause =
-            folder.hints(name).filter(|_| !folder.is_incident()).map_or("", |it| &it.pointer);
+            folder.hints(name).filter(|_| !folder.kind.hides_cause).map_or("", |it| &it.pointer);
         Some(format!("\n- {}: {promise} {cause}", folder.name))
     };
     let rows = String::from_iter(all().iter().filter_map(row));

@@ -83,7 +83,7 @@ impl Snapshot {
             dependencies: Vec::new(),
             root: root.into(),
             links,
-            endings: if folder.is_shop() { &["rs", "js", "sql"] } else { &["rs"] },
+            endings: folder.kind.extensions,
             package: places::package(folder).into(),
             folders: BTreeSet::new(),
             missing: BTreeSet::new(),
@@ -96,9 +96,6 @@ impl Snapshot {
         let mut it = self;
         it.manifest = it.manifest_in(&it.package);
         it.add_folder(home);
-        if folder.is_shop() {
-            return it; // its packages are given
-        }
         let mut used = manifest::added(&it.manifest, folder);
         used.retain(|name, _| it.mentions(&format!("{}::", name.replace('-', "_"))));
         it.dependencies = used.iter().map(|(name, value)| format!("{name} = {value}")).collect();

@@ -7,7 +7,9 @@ use anyhow::{Context, Result};
 
 use super::edition::Edition;
 use super::places;
-use crate::folder::Folder;
+use crate::folder::{Files, Folder};
+use crate::kind::Package;
+use crate::layout::file_name;
 use crate::shop::Language;
 
 pub(super) fn write(root: &Path, folder: &Folder) -> Result<()> {
@@ -31,13 +33,19 @@ pub(super) fn refresh(root: &Path, folder: &Folder, backup: &Path) -> Result<boo
     write(root, folder).map(|()| true)
 }
 
-fn files(root: &Path, folder: &Folder) -> Vec<(PathBuf, String)> {
-    let place = root.join(places::solution(folder));
-    if folder.is_shop() {
-        let files = Language::ALL.into_iter().flat_map(|it| folder.shop_solution(it));
-        return files.map(|(file, text)| (place.join(file), text)).collect();
+/// Our solution, with paths relative to the directory that the learner works in.
+pub(super) fn reference(folder: &Folder, language: Language, edition: Edition) -> Files {
+    match folder.kind.package {
+        Package::Exercises => [(file_name(folder.name), folder.solution.into())].into(),
+        Package::Shop => folder.shop_solution(language),
+        Package::Store => folder.stage().map(|stage| edition.solution(stage)).unwrap_or_default(),
     }
-    let Some(stage) = folder.stage() else { return vec![(place, folder.solution.into())] };
-    let files = Edition::in_lab(root, folder).solution(stage).into_iter();
-    files.map(|(file, text)| (place.join(file), text)).collect()
+}
+
+fn files(root: &Path, folder: &Folder) -> Vec<(PathBuf, String)> {
+    let home = root.join(&folder.layout.solution_home);
+    let edition = Edition::in_lab(root, folder);
+    let languages = folder.kind.languages.iter();
+    let files = languages.flat_map(|language| reference(folder, *language, edition));
+    files.map(|(file, text)| (home.join(file), text)).collect()
 }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use splitbrain_core::Fingerprint;
@@ -12,21 +12,30 @@ use splitbrain_core::Fingerprint;
 use super::edition::is_separator;
 use super::places;
 use crate::folder::{Folder, exercises};
+use crate::kind::Package;
 use crate::project::{STORE, project};
-use crate::shop;
+use crate::shop::{self, Language};
+
+/// The starter code of an exercise, or of the whole store, with paths relative to the lab.
+pub(super) fn files(folder: &Folder, language: Language) -> Vec<(PathBuf, String)> {
+    let in_home = |(file, text): (String, String)| (folder.layout.home.join(file), text);
+    match folder.kind.package {
+        Package::Exercises => vec![(places::source(folder), folder.skeleton.into())],
+        Package::Shop => folder.shop_skeleton(language).into_iter().map(in_home).collect(),
+        Package::Store => {
+            let files = project().skeleton().into_iter();
+            files.filter(|(file, _)| file.starts_with("src/")).map(in_home).collect()
+        }
+    }
+}
 
 /// Updates every untouched exercise, and the store if all of it is untouched. Code that has earned
 /// a medal is left alone, because medals belong to a specific version of the code.
 pub(super) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result<()> {
     let read = |file: &Path| fs::read_to_string(root.join(file)).unwrap_or_default();
-    let unsolved = exercises().iter().filter(|exercise| !has_medal(exercise));
-    let mut programs =
-        Vec::from_iter(unsolved.map(|it| vec![(places::source(it), it.skeleton.to_owned())]));
-    for exercise in shop::all().iter().filter(|exercise| !has_medal(exercise)) {
-        let files = exercise.shop_skeleton(places::language(root, exercise)).into_iter();
-        programs
-            .push(files.map(|(file, text)| (places::home(exercise).join(file), text)).collect());
-    }
+    let unsolved = exercises().iter().chain(shop::all()).filter(|exercise| !has_medal(exercise));
+    let starters = unsolved.map(|exercise| files(exercise, places::language(root, exercise)));
+    let mut programs = Vec::from_iter(starters);
     if !project().steps().any(has_medal) {
         let files = project().skeleton().into_iter();
         programs.push(files.map(|(file, text)| (Path::new(STORE).join(file), text)).collect());
@@ -43,7 +52,7 @@ pub(super) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result
 /// A paragraph that points to the current starter code, if `markdown` mentions a name from it that
 /// the learner's `code` lacks. Otherwise, it is empty.
 pub(super) fn note(folder: &Folder, code: &str, markdown: &str) -> String {
-    if folder.is_step() || folder.is_shop() || is_released(&places::source(folder), code) {
+    if is_released(&places::source(folder), code) {
         return String::new();
     }
     let (provided, own) = (names(folder.skeleton), names(code));

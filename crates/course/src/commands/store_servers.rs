@@ -20,6 +20,7 @@ use super::provided::{self, Provided, REPLICATION_STEP, has_reached};
 use super::real::process::command;
 use super::{Meter, style, text_and_status};
 use crate::folder::Folder;
+use crate::kind::Package;
 use crate::project::STORE;
 
 /// The distance between a server's port for clients and its port for peers.
@@ -37,7 +38,8 @@ struct Server {
 /// Whether this is a lab folder, and the name, or else the current exercise, is the store or one of
 /// its steps.
 pub fn is_store(name: Option<&str>) -> bool {
-    Lab::here().and_then(|lab| lab.named(name)).is_ok_and(Folder::is_step)
+    let folder = Lab::here().and_then(|lab| lab.named(name));
+    folder.is_ok_and(|folder| folder.kind.package == Package::Store)
 }
 
 /// The default number of servers, which is one until the store can replicate.

@@ -1,21 +1,26 @@
 //! The texts beside each exercise in a lab folder.
 
 use std::fmt::Write as _;
+use std::path::Path;
 
+use anyhow::Result;
 use splitbrain_judges::show::visible::plural;
 use splitbrain_lab::grade::{Clusters, Exercise, Medal, Proof};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::Limit;
 use splitbrain_sim::{FaultPlan, Variety};
 
+use super::places;
 use crate::folder::Folder;
+use crate::kind::{Harness, Package};
 use crate::project;
 use crate::project::lessons;
 
 /// The text of an exercise with its requirements. They come from the same data as the grades.
 pub(crate) fn readme(folder: &Folder) -> String {
     let Folder { settings, exercise, .. } = folder;
-    let of_a_node = |text: &str| if folder.is_function() { String::new() } else { text.into() };
+    let is_node = folder.kind.harness == Harness::Simulator;
+    let of_a_node = |text: &str| if is_node { text.into() } else { String::new() };
     let mut text = folder.readme.trim_end().to_owned();
     _ = write!(
         text,
@@ -73,7 +78,7 @@ pub(super) fn stage_text(stage: &project::Stage) -> String {
 /// A list of what each medal requires.
 fn medals(folder: &Folder) -> String {
     let Folder { settings, exercise, .. } = folder;
-    if folder.is_real() {
+    if folder.kind.harness == Harness::Servers {
         let trials = |last| {
             let trials = settings.trials.iter().filter(|trial| trial.last == last);
             Vec::from_iter(trials.map(|trial| &*trial.says)).join("; ")
@@ -128,18 +133,19 @@ fn proofs(exercise: &Exercise) -> String {
     text
 }
 
-/// The planted bugs of an exercise. They have a file of their own, because an editor cannot hide a
-/// part of a text.
-pub(super) fn wrong_ways(folder: &Folder) -> String {
-    let (title, what, place) = match folder.is_shop() {
-        true => (
-            "Incorrect fixes",
-            "fixes was applied to the skeleton",
-            format!("shop/{}/wrong", folder.short_name()),
-        ),
-        false => {
-            ("Planted bugs", "bugs was planted in our solution", format!("{}/bugs", folder.name))
-        }
+/// Writes the planted bugs of an exercise. They have a file of their own, because an editor cannot
+/// hide a part of a text.
+pub(super) fn write_bug_list(root: &Path, folder: &Folder) -> Result<()> {
+    let Some(file) = &folder.layout.bug_list else { return Ok(()) };
+    places::write(&root.join(file), bug_list(folder))
+}
+
+fn bug_list(folder: &Folder) -> String {
+    let title = folder.kind.texts.bugs;
+    let what = folder.kind.texts.bugs_origin;
+    let place = match folder.kind.package {
+        Package::Exercises => format!("{}/bugs", folder.name),
+        Package::Shop | Package::Store => format!("{}/wrong", folder.layout.home.display()),
     };
     let mut text = format!(
         "# {title}: {}\n\nEach of these {what}, and the tests caught it. `splitbrain explain ID` \

@@ -40,9 +40,11 @@ use super::reset::{blank_page, reset_exercise};
 use super::snapshot::{Snapshot, Version};
 use super::store_servers::milestone;
 use super::{
-    desk, function, give_hints, note, overview, page_columns, pages, places, style, text_and_status,
+    desk, give_hints, note, overview, page_columns, pages, places, solutions, style,
+    text_and_status,
 };
 use crate::folder::Folder;
+use crate::kind::Package;
 use crate::project::lessons;
 use crate::project::{Files, STORE};
 use crate::tracks::Track;
@@ -333,11 +335,6 @@ impl Watch {
         lines::keys_of(&question, self.style)
     }
 
-    /// What the learner is working on.
-    fn kind(&self) -> &'static str {
-        if self.folder.is_step() { "step" } else { "exercise" }
-    }
-
     /// The last verdict as text.
     fn verdict_text(&self) -> String {
         let text = match &self.outcome {
@@ -366,7 +363,7 @@ impl Watch {
         };
         let has_run =
             self.outcome.as_ref().and_then(Outcome::grades).is_some_and(|it| it.run.is_some());
-        let replay = if has_run && self.folder.is_shop() {
+        let replay = if has_run {
             super::shop_texts::replay(self.folder, self.lab.tried(self.folder).seed)
         } else {
             String::new()
@@ -399,12 +396,12 @@ impl Watch {
         if !held.contains(&Medal::Correct) || !self.passes() {
             return String::new();
         }
-        let kind = self.kind();
+        let kind = self.folder.kind.texts.noun;
         let next = match self.lab.next(self.folder) {
             _ if !self.lab.is_done(self.folder) => {
                 "You need that medal to unlock the next step.".into()
             }
-            Some(next) if next.is_step() && !self.folder.is_step() => {
+            Some(next) if next.kind.package == Package::Store && self.folder.stage().is_none() => {
                 format!("Press n for the project: {STORE}/README.md.")
             }
             Some(next) if !Track::of(self.folder).has(next.name) => {
@@ -453,7 +450,7 @@ impl Watch {
                 keys.extend((refused.errors.len() > 1).then_some("e:errors"));
             }
             Some(Outcome::Graded(graded)) if graded.run.is_some() => {
-                if self.lab.failing(self.folder).is_unconfined() {
+                if self.lab.failing(self.folder).kind.texts.no_stepping.is_some() {
                     keys.extend(["h:hint", "v:view"]);
                 } else {
                     keys.extend(["h:hint", "s:step", "w:what-if", "v:view"]);
@@ -531,7 +528,7 @@ impl Watch {
                     return self.go_to(next).map(|()| true);
                 }
                 Some(_) => self.below = self.not_done(),
-                None => self.below = format!("this was the last {}\n", self.kind()),
+                None => self.below = format!("this was the last {}\n", self.folder.kind.texts.noun),
             },
             Key::PageDown | Key::Down => {
                 self.view = Some(View::Text(Text::new(self.folder.name, &self.verdict_text(), "")));
@@ -545,7 +542,7 @@ impl Watch {
 
     /// Why the learner cannot go on.
     fn not_done(&self) -> String {
-        let (kind, goal) = (self.kind(), self.folder.goal());
+        let (kind, goal) = (self.folder.kind.texts.noun, self.folder.kind.goal);
         let way_out = self.folder.stage().map(|stage| {
             format!(
                 "if you are stuck, use our version of the stage: splitbrain adopt {}\n",
@@ -566,6 +563,9 @@ impl Watch {
     /// verdict. A long one replaces the verdict.
     fn page(&mut self, letter: char, size: Size) -> Result<String> {
         let failing = self.lab.failing(self.folder);
+        if let Some(reason) = unavailable(failing, letter) {
+            return Ok(reason.into());
+        }
         let kept = || -> Result<Kept> {
             let run = self.lab.tried(self.folder).run.context("there is no failing run")?;
             Kept::read(Path::new(&run))
@@ -586,9 +586,6 @@ impl Watch {
                 self.view = Some(View::List(List::new(self.folder)));
                 return Ok(String::new());
             }
-            's' | 'v' | 'w' if failing.is_function() => return Ok(function::NO_RUN.into()),
-            's' | 'w' if failing.is_shop() => return Ok(super::shop_texts::NO_STEPS.into()),
-            's' | 'w' if failing.is_real() => return Ok(super::real::NO_REPLAY.into()),
             's' => {
                 let mut steps = Steps::new(failing.name, kept()?, self.style);
                 if self.is_old() {
@@ -681,7 +678,7 @@ impl Watch {
     fn difference(&self) -> String {
         let (stage, home) = (self.folder.stage(), places::home(self.folder));
         if !self.lab.sees_solution(self.folder) {
-            let when = if stage.is_some() { "this stage is finished" } else { "yours is correct" };
+            let when = self.folder.kind.texts.solution_unlocks;
             return format!("you can see our solution once {when}\n");
         }
         let name = |file: &Path| {
@@ -692,13 +689,9 @@ impl Watch {
         let files = self.seen.files.keys();
         let yours: Files =
             files.filter_map(|it| Some((name(it)?, self.seen.text(it).into()))).collect();
-        let (root, folder) = (&self.lab.root, self.folder);
-        let main = name(&places::main(root, folder)).unwrap_or_default();
-        let ours = match stage {
-            Some(stage) => Edition::of(&self.seen, folder).solution(stage),
-            None if folder.is_shop() => folder.shop_solution(places::language(root, folder)),
-            None => [(main, folder.solution.into())].into(),
-        };
+        let language = places::language(&self.lab.root, self.folder);
+        let edition = Edition::of(&self.seen, self.folder);
+        let ours = solutions::reference(self.folder, language, edition);
         pages::difference(&yours, &ours, self.style)
     }
 
@@ -711,5 +704,14 @@ impl Watch {
         (self.folder, self.outcome, self.hint) = (folder, None, 0);
         write_out(CLEAR)?;
         self.start(Asked::Usual)
+    }
+}
+
+/// Why the page for the key `letter` does not exist for this kind of exercise.
+const fn unavailable(folder: &Folder, letter: char) -> Option<&'static str> {
+    match letter {
+        's' | 'w' => folder.kind.texts.no_stepping,
+        'v' => folder.kind.texts.no_viewer,
+        _ => None,
     }
 }

@@ -18,6 +18,7 @@ use std::sync::{LazyLock, Mutex};
 
 use splitbrain_builder::{Library, Optimisation, Patch, Program, Sources, Speed, workspace};
 use splitbrain_course::folder::Folder;
+use splitbrain_course::kind::Harness;
 use splitbrain_course::project::{STORE, project};
 use splitbrain_lab::grade::{Exercise, Graded};
 
@@ -74,7 +75,9 @@ impl Tested {
         let folder = folder.join(format!("course/{}/{}", self.folder.name, self.name));
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(&folder).expect("the target folder can be written");
-        if let Some(program) = program.as_ref().filter(|_| self.folder.is_real()) {
+        if let Some(program) =
+            program.as_ref().filter(|_| self.folder.kind.harness == Harness::Servers)
+        {
             return self.graded_as_servers(program, &folder, exercise, options);
         }
         let asked = exercise.to_json();

@@ -16,6 +16,7 @@ use splitbrain_lab::Style;
 use splitbrain_lab::grade::{Exercise, Graded, Grader, Learner};
 
 use super::{LIBRARY, NEVER, SWITCH, Tested};
+use splitbrain_course::kind::Harness;
 
 /// The program with the command `chaos`. Tests of the whole workspace have built it already.
 static SPLITBRAIN: LazyLock<PathBuf> = LazyLock::new(|| {
@@ -85,7 +86,8 @@ pub(crate) fn share_a_program<'a>(programs: impl Iterator<Item = &'a mut Tested>
         tested.program.main == shared.main
             && files.all(|(file, text)| plant(text, &[bug(tested, file)]).is_ok())
     };
-    let simulated = programs.filter(|it| it.folder.stage().is_some() && !it.folder.is_real());
+    let simulated = programs
+        .filter(|it| it.folder.stage().is_some() && it.folder.kind.harness != Harness::Servers);
     let mut programs = Vec::from_iter(simulated.filter(|it| fits(it)));
     (1..).zip(&mut programs).for_each(|(number, tested)| tested.switch = number);
     for (file, text) in &mut shared.sources.files {

@@ -13,6 +13,7 @@ use splitbrain_lab::grade::Medal;
 
 use super::programs::{self, Wrong};
 use crate::built::{COURSE, home};
+use splitbrain_course::kind::Package;
 
 /// The number of rules that no medal depends on. Fix the exercise instead of raising it.
 const UNCHECKED_MAX: usize = 6;
@@ -77,7 +78,7 @@ fn problems(folder: &Folder, table: &str, violations: &BTreeMap<String, bool>) -
 
 /// The link to each planted bug and wrong solution, and whether it misses the first medal.
 fn violations(folder: &Folder, wrong: &[Wrong]) -> BTreeMap<String, bool> {
-    if folder.is_shop() {
+    if folder.kind.package == Package::Shop {
         return shop_violations(folder);
     }
     let home = home(folder);

@@ -18,10 +18,10 @@ use splitbrain_judges::show::visible::count;
 use super::tokens::{self, Token};
 use crate::commands::edition::{Edition, archive};
 use crate::commands::snapshot::{Links, Snapshot};
-use crate::commands::{carried, provided};
+use crate::commands::{carried, provided, solutions, starters};
 use crate::folder::{Folder, exercises};
+use crate::kind::Package;
 use crate::project::{STORE, project};
-use crate::shop::Language;
 
 /// Fewer equal tokens in a row are a coincidence. These are about two lines.
 const ROW: usize = 24;
@@ -53,15 +53,14 @@ impl Share {
     /// The share in the program of an exercise or a step, in the lab folder `root`.
     pub(super) fn of(root: &Path, folder: &Folder) -> Self {
         let program = Snapshot::of(root, folder, Links::Skip);
-        if folder.is_step() {
+        if folder.kind.package == Package::Store {
             return Self::in_store(&program, STORE);
         }
-        let ours: BTreeSet<String> = if folder.is_shop() {
-            let both = Language::ALL.map(|it| [folder.shop_skeleton(it), folder.shop_solution(it)]);
-            both.into_iter().flatten().flatten().map(|(_, text)| text).collect()
-        } else {
-            [folder.skeleton.into(), folder.solution.into()].into()
-        };
+        let mut ours = BTreeSet::new();
+        for &language in folder.kind.languages {
+            ours.extend(starters::files(folder, language).into_iter().map(|(_, text)| text));
+            ours.extend(solutions::reference(folder, language, Edition::Current).into_values());
+        }
         let files = program.files.keys().filter(|it| program.is_code(it));
         let known = &hashes(ours.iter().map(String::as_str)) | &hashes(excerpts(folder.name));
         Self::count(files.map(|it| program.text(it)), &known)

@@ -90,7 +90,7 @@ pub(super) fn write(
         "//! Each test puts the store through the simulated runs for one course step.\n\nmod \
          grade;\n",
     );
-    for step in steps.iter().filter(|step| !step.is_real()) {
+    for step in steps.iter().filter(|step| step.kind.is_sandboxed) {
         let file = to.join(OURS).join(format!("tests/{}.json", step.name));
         places::write(&file, step.exercise.to_json())?;
         let test = step.settings.test.as_deref().unwrap_or(step.name).to_lowercase();

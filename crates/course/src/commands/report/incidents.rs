@@ -42,7 +42,7 @@ impl Postmortem {
         folder: &'static Folder,
         stop: &AtomicBool,
     ) -> Result<Option<Self>> {
-        if !folder.is_incident() {
+        if !folder.kind.hides_cause {
             return Ok(None);
         }
         let Some(note) = write_up(&lab.root, &postmortem::file(folder))? else { return Ok(None) };
@@ -72,7 +72,7 @@ impl Postmortem {
 
     pub(super) fn ensure_unchanged(&self, root: &Path, folder: &Folder) -> Result<()> {
         ensure!(
-            folder.is_incident() && hash(root, folder)? == self.files,
+            folder.kind.hides_cause && hash(root, folder)? == self.files,
             "its post-mortem or runs were changed after the report was made"
         );
         Ok(())

@@ -22,7 +22,8 @@ use crate::commands::places;
 use crate::commands::provided::{Provided, REPLICATION_STEP};
 use crate::commands::snapshot::Snapshot;
 use crate::folder::Folder;
-use crate::project::{STORE, Stage, project};
+use crate::kind::{Kind, Package};
+use crate::project::{STORE, Stage, project, steps_and_exercises};
 use crate::shop::Language;
 
 pub(super) const ARCHITECTURE: &str = "portfolio/architecture.svg";
@@ -121,7 +122,7 @@ impl<'a> Portfolio<'a> {
     }
 
     pub(super) fn has_store(&self) -> bool {
-        self.folders.iter().any(|it| it.is_step())
+        !self.store_claims().is_empty()
     }
 
     /// Whether a step has earned the first two medals.
@@ -227,11 +228,19 @@ impl<'a> Portfolio<'a> {
 
     /// The claims about the store or, without any, those about the exercises.
     fn main(&self) -> Vec<(&'a Claim, &'static Folder)> {
-        self.all().filter(|(_, it)| it.is_step() == self.has_store()).collect()
+        if self.has_store() { self.store_claims() } else { self.exercise_claims() }
+    }
+
+    fn store_claims(&self) -> Vec<(&'a Claim, &'static Folder)> {
+        self.all().filter(|(_, folder)| folder.kind.package == Package::Store).collect()
+    }
+
+    fn exercise_claims(&self) -> Vec<(&'a Claim, &'static Folder)> {
+        self.all().filter(|(_, folder)| folder.kind.package != Package::Store).collect()
     }
 
     pub(super) fn has_real_servers(&self) -> bool {
-        self.folders.iter().any(|it| it.is_unconfined())
+        self.folders.iter().any(|folder| !folder.kind.is_sandboxed)
             || !self.claims.analyses.is_empty()
             || !self.claims.extensions.is_empty()
             || !self.claims.shifts.is_empty()
@@ -270,8 +279,7 @@ impl<'a> Portfolio<'a> {
                 "- {many} simulated machines serve **{times} times** as many requests as {few}."
             );
         }
-        let solved = self.folders.iter().filter(|it| !it.is_step());
-        let mut solved: Vec<&Folder> = solved.copied().collect();
+        let (_, mut solved) = steps_and_exercises(self.folders);
         solved.sort_by_key(|it| std::cmp::Reverse(it.settings.minutes));
         if !solved.is_empty() {
             let hardest: Vec<&str> = solved.iter().take(4).map(|it| it.built()).collect();
@@ -356,14 +364,9 @@ impl<'a> Portfolio<'a> {
         if !kinds.is_empty() {
             _ = writeln!(out, "- In simulation: {}.", kinds.join("; "));
         }
-        type Place = (&'static str, fn(&Folder) -> bool);
-        const PLACES: [Place; 3] = [
-            ("On a simulated disk", |it| !it.is_unconfined()),
-            ("With real databases", Folder::is_shop),
-            ("As real servers", Folder::is_real),
-        ];
-        for (place, is_there) in PLACES {
-            let steps = main.iter().filter(|(_, it)| is_there(it));
+        for kind in [Kind::NODE, Kind::SERVICE, Kind::SERVER_STEP] {
+            let place = kind.texts.environment;
+            let steps = main.iter().filter(|(_, folder)| folder.kind.texts.environment == place);
             let kinds: Vec<&str> =
                 steps.filter_map(|(_, it)| it.settings.survives.as_deref()).collect();
             if !kinds.is_empty() {
@@ -390,7 +393,7 @@ impl<'a> Portfolio<'a> {
                 true => "maintains its goodput and recovers".into(),
                 false => format!("does not yet meet the limits {}", listed(&missed)),
             };
-            let what = if folder.is_step() { "store" } else { "gateway" };
+            let what = if folder.kind.package == Package::Store { "store" } else { "gateway" };
             _ = write!(
                 out,
                 "Under a simulated overload, the {what} {result}. Latencies cover successful \
@@ -402,7 +405,7 @@ impl<'a> Portfolio<'a> {
 
     fn exercises(&self) -> String {
         let mut rows = String::new();
-        for (claim, folder) in self.all().filter(|(_, it)| !it.is_step()) {
+        for (claim, folder) in self.exercise_claims() {
             let medals: Vec<_> =
                 claim.medals.iter().map(|it| folder.exercise.name_of(*it)).collect();
             let file = places::main(&self.lab.root, folder);

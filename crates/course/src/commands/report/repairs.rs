@@ -16,6 +16,7 @@ use super::tokens::{self, Token};
 use crate::commands::journal::{self, NOTE, Repair};
 use crate::commands::{foreign, placeholders, prints};
 use crate::folder::Folder;
+use crate::kind::Package;
 
 const SHOWN: usize = 3;
 /// A larger change is a new feature rather than a repair.
@@ -60,7 +61,8 @@ pub(super) fn chosen(root: &Path, wanted: &dyn Fn(&Folder) -> bool) -> Result<Ve
         let (is_small, has_picture) =
             (it.changed_lines <= CHANGED_LINES_MAX, picture(root, place).is_some());
         let is_unsafe = is_about_safety(&it.finding);
-        Reverse((is_unsafe, is_small, has_picture, folder.is_step(), !it.is_trivial(), it.seed))
+        let is_in_store = folder.kind.package == Package::Store;
+        Reverse((is_unsafe, is_small, has_picture, is_in_store, !it.is_trivial(), it.seed))
     });
     // Three different failures tell more than three of a kind.
     let mut seen = BTreeSet::new();

@@ -9,6 +9,7 @@ use splitbrain_sim::deployment::Deployment;
 
 use super::claims::Claim;
 use crate::folder::Folder;
+use crate::kind::Harness;
 
 /// The words for some faults, and whether clusters with these settings have them.
 type Kind = (&'static str, fn(&Clusters, &Deployment) -> bool);
@@ -33,8 +34,8 @@ fn has(asked: &Clusters, deployment: &Deployment, kind: FaultKind) -> bool {
 /// The number of simulated clusters that have passed, and the kinds of faults in them.
 pub(super) fn simulated(claims: &[(&Claim, &Folder)]) -> (u64, Vec<&'static str>) {
     let (mut clusters, mut seen) = (0, [false; KINDS.len()]);
-    for (claim, folder) in claims.iter().filter(|(_, it)| !it.is_function() && !it.is_unconfined())
-    {
+    let simulated = claims.iter().filter(|(_, folder)| folder.kind.harness == Harness::Simulator);
+    for (claim, folder) in simulated {
         let passed = if claim.medals.contains(&Medal::Proven) { usize::MAX } else { 1 };
         let plain = [Deployment::default()];
         for asked in folder.exercise.all_clusters().take(passed) {

@@ -1,20 +1,20 @@
 //! Finds the work that a learner has edited but never checked, so that a report can grade it too.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::mechanisms;
 use crate::commands::lab::Lab;
-use crate::commands::{places, shop_files};
+use crate::commands::{places, shop_files, starters};
 use crate::folder::Folder;
-use crate::project::{STORE, project};
+use crate::kind::Package;
 
 /// Whether an exercise or step may have been solved. `passed` has the ones that come before it.
 pub(super) fn may_be_solved(lab: &Lab, folder: &Folder, passed: &[&Folder]) -> bool {
     if let Some(stage) = folder.stage() {
         // All steps share one program, so grading stops at the first required step that fails.
-        let earlier = project().steps().take_while(|step| step.name != folder.name);
-        let is_next = earlier
+        let is_next = folder
+            .earlier_steps()
             .filter(|step| !step.is_optional())
             .all(|step| passed.iter().any(|it| it.name == step.name));
         let is_listed =
@@ -23,21 +23,11 @@ pub(super) fn may_be_solved(lab: &Lab, folder: &Folder, passed: &[&Folder]) -> b
             return false;
         }
     }
-    starter_code(&lab.root, folder).iter().any(|(file, text)| is_edited(&lab.root, file, text))
-}
-
-fn starter_code(root: &Path, folder: &Folder) -> Vec<(PathBuf, String)> {
-    if folder.is_step() {
-        let code = project().skeleton().into_iter().filter(|it| it.0.starts_with("src/"));
-        code.map(|(file, text)| (Path::new(STORE).join(file), text)).collect()
-    } else if !folder.is_shop() {
-        vec![(places::source(folder), folder.skeleton.into())]
-    } else if shop_files::is_taken(root) {
-        Vec::new()
-    } else {
-        let code = folder.shop_skeleton(places::language(root, folder)).into_iter();
-        code.map(|(file, text)| (places::home(folder).join(file), text)).collect()
+    if folder.kind.package == Package::Shop && shop_files::is_taken(&lab.root) {
+        return false;
     }
+    let starter = starters::files(folder, places::language(&lab.root, folder));
+    starter.iter().any(|(file, text)| is_edited(&lab.root, file, text))
 }
 
 fn is_edited(root: &Path, file: &Path, starter: &str) -> bool {
@@ -55,6 +45,7 @@ mod tests {
     use super::*;
     use crate::commands::lab::State;
     use crate::folder::exercises;
+    use crate::project::project;
 
     #[test]
     fn edited_code_is_graded_but_starter_code_is_not() {

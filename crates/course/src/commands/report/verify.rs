@@ -27,6 +27,8 @@ use crate::commands::real::extensions::Extension;
 use crate::commands::snapshot::{Links, Snapshot};
 use crate::commands::{Meter, extensions, overview, places, provided, real, text_and_status};
 use crate::folder::Folder;
+use crate::kind::Harness;
+use crate::project::steps_and_exercises;
 
 #[derive(Args, Debug)]
 pub struct Verify {
@@ -166,7 +168,7 @@ fn refuted_extensions(
     foreign: &Foreign,
     stop: &AtomicBool,
 ) -> Result<usize> {
-    if !claims.extensions.is_empty() && !claimed.iter().any(|it| it.is_unconfined()) {
+    if !claims.extensions.is_empty() && claimed.iter().all(|folder| folder.kind.is_sandboxed) {
         write_err(real::UNCONFINED)?;
     }
     let mut refuted = 0;
@@ -189,7 +191,8 @@ fn skip_extensions(claims: &Claims) -> Result<usize> {
 }
 
 fn authorship(root: &Path, claimed: &[&Folder]) -> String {
-    let Some(step) = claimed.iter().find(|folder| folder.is_step()) else { return String::new() };
+    let (steps, _) = steps_and_exercises(claimed);
+    let Some(step) = steps.first() else { return String::new() };
     let share = Share::of(root, step);
     let mut text = format!("\nIn the store, {share} differ from the course's code.\n");
     if root.join(provided::DIRECTORY).exists() {
@@ -277,7 +280,7 @@ fn checked(exam: &mut Exam<'_>, lab: &Lab, claim: &Claim, same: bool) -> Result<
     let last = claim.medals.iter().copied().max().unwrap_or(Medal::Correct);
     let outcome = exam.grade(lab, folder, last)?.outcome;
     let graded = earned(&outcome, claim.medals.iter().copied())?;
-    if same && !folder.is_unconfined() {
+    if same && folder.kind.is_sandboxed {
         ensure!(graded.digest == claim.digest, "its runs differ from those in the report");
         ensure!(graded.readings == claim.readings, "its costs differ from those in the report");
     }
@@ -288,13 +291,13 @@ fn checked(exam: &mut Exam<'_>, lab: &Lab, claim: &Claim, same: bool) -> Result<
     }
     let medals: Vec<&str> =
         claim.medals.iter().map(|medal| folder.exercise.name_of(*medal)).collect();
-    let trials = plural(graded.clusters, crate::commands::function::trial(folder.name));
-    let runs = match (folder.is_shop(), graded.digest.as_str()) {
-        _ if folder.is_real() => "a fresh test",
-        (true, "") => "in real time",
+    let trials = plural(graded.clusters, folder.kind.texts.trial);
+    let runs = match folder.kind.harness {
+        Harness::Simulator | Harness::Function => graded.digest.as_str(),
+        Harness::Servers => "a fresh test",
+        Harness::System | Harness::Incident if graded.digest.is_empty() => "in real time",
         // Its runs depend on the installed programs.
-        (true, _) => "simulated",
-        (false, digest) => digest,
+        Harness::System | Harness::Incident => "simulated",
     };
     Ok(format!("{}; {trials}, {runs}{suffix}", medals.join(", ")))
 }

@@ -1,7 +1,7 @@
 //! Shows the current task and the `TODO` comments that are left for it.
 
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use splitbrain_judges::show::visible::shown;
 
@@ -39,25 +39,20 @@ pub(super) fn details(folder: &Folder, snapshot: &Snapshot) -> String {
     for Todo { file, line, text } in todos(folder, snapshot) {
         _ = writeln!(page, "{}:{line}\n  {}", file.display(), shown(&text, 400));
     }
-    let heading = if folder.is_step() { folder.name } else { "Your task" };
+    let heading = folder.layout.heading;
     let mut sections = folder.readme.split("\n## ");
     let section = sections.find_map(|it| it.strip_prefix(heading)?.strip_prefix('\n'));
     let section = section.unwrap_or(folder.readme).trim().replace("**", "");
     let section = Edition::of(snapshot, folder).translate(&section);
     page += &starters::note(folder, snapshot.text(&places::source(folder)), &section);
-    let page = format!("{page}\nFrom {}:\n\n{section}\n", instructions(folder).display());
+    let page = format!("{page}\nFrom {}:\n\n{section}\n", folder.layout.instructions.display());
     page.trim_start().into()
 }
 
-fn instructions(folder: &Folder) -> PathBuf {
-    folder.stage().map_or_else(|| places::home(folder).join("README.md"), places::text)
-}
-
 fn todos<'a>(folder: &Folder, snapshot: &'a Snapshot) -> Vec<Todo<'a>> {
-    let marker = if folder.is_step() { format!("TODO {}", folder.name) } else { "TODO".into() };
     let files =
         snapshot.files.keys().filter(|it| snapshot.is_code(it) && !it.ends_with("skeleton.rs"));
-    files.flat_map(|file| todos_in(file, snapshot.text(file), &marker)).collect()
+    files.flat_map(|file| todos_in(file, snapshot.text(file), &folder.layout.todo)).collect()
 }
 
 fn todos_in<'a>(file: &'a Path, code: &str, marker: &str) -> Vec<Todo<'a>> {

@@ -45,7 +45,7 @@ pub fn replay_incident(name: &str, mut options: IncidentReplay, as_json: bool) -
     options.without.sort();
     options.without.dedup();
     let (lab, folder) = (Lab::here()?, lab::find(name)?);
-    ensure!(folder.is_incident(), "{} is not an incident", folder.name);
+    ensure!(is_incident(name), "{} is not an incident", folder.name);
     let index = options.scenario(&folder.incident())?;
     let (stop, meter) = (Interrupt::on_signals()?, Meter { on: Session::here(as_json).progress });
     let code = if options.original { Code::Original } else { Code::Current };
