@@ -26,6 +26,10 @@ from postgres import Connection
 
 SHOP_SESSIONS = "pg_stat_activity where application_name ~ '^(app|worker)'"
 RATING_SCANS = "pg_locks where locktype = 'advisory' and objid = 7001"
+CHANGED_RATING = 2.5
+CHANGE_RATINGS = f"""do $$ begin execute regexp_replace(
+    pg_get_functiondef('average_rating'::regproc), 'return [^;]*', 'return {CHANGED_RATING}'
+); end $$"""
 
 
 def add_buyers(plan: Plan, arrivals: Iterable[float], **fields: str) -> list[Buyer]:
@@ -38,7 +42,7 @@ def add_buyers(plan: Plan, arrivals: Iterable[float], **fields: str) -> list[Buy
 def limit_rows(plan: Plan, seconds: float, source: str, limit: int, problem: str) -> None:
     def check() -> None:
         if len(Connection("monitoring").select(f"select from {source}")) > limit:
-            plan.problems.append(f"at {seconds:.0f} s, {problem}")
+            plan.fail("sessions", f"at {seconds:.0f} s, {problem}")
 
     plan.at(seconds, check)
 
@@ -79,7 +83,7 @@ def restarted_primary(plan: Plan) -> None:
         saved = {row["id"] for row in Connection("audit").select("select id from orders")}
         for order in accepted + [it.order for it in plan.arrivals(Buyer) if it.told]:
             if order not in saved:
-                plan.problems.append(f"{order} got a 200, but isn't in the database")
+                plan.fail("order", f"{order} got a 200, but isn't in the database")
 
     def keep_repeating(buyer: Buyer) -> None:
         while now() < 14:
@@ -116,7 +120,7 @@ def stale_worker(plan: Plan) -> None:
         shipped = {it["order_id"] for it in partner("GET /internal/records")["parcels"]}
         for buyer in plan.arrivals(Buyer, 0, 10):
             if buyer.is_confirmed() and buyer.order not in shipped:
-                plan.problems.append(f"{buyer.order} hadn't shipped 30 s after the failover")
+                plan.fail("shipping", f"{buyer.order} hadn't shipped 30 s after the failover")
 
     plan.seconds, plan.is_audited = 30, Buyer.is_confirmed
     add_buyers(plan, [5.9, 8, 8.5, 9, 28, 29])
@@ -130,7 +134,7 @@ def long_courier_outage(plan: Plan) -> None:
         charged = {it["order_id"] for it in partner("GET /internal/records")["charges"]}
         for buyer in plan.arrivals(Buyer, 4, 74):
             if buyer.has_valid_card() and buyer.order not in charged:
-                plan.problems.append(f"the payment for {buyer.order} wasn't taken in the outage")
+                plan.fail("checkout", f"the payment for {buyer.order} wasn't taken in the outage")
 
     plan.seconds, plan.must_ship = 108, True
     plan.set_partner(1, edition_sizes={plan.featured: 0})
@@ -149,6 +153,7 @@ def long_courier_outage(plan: Plan) -> None:
     # The outage excuses late parcels and missing estimates, but not rejected checkouts.
     plan.excuse(Customer, 0, 92)
     plan.at(73, check_payments)
+    plan.arrivals(DeliveryVisitor, 106)[0].kind = "single-error"
 
 
 def failing_invoices(plan: Plan) -> None:
@@ -157,7 +162,7 @@ def failing_invoices(plan: Plan) -> None:
         for row in Connection("support").select(f"select id from orders where {condition}"):
             line = f"POST /admin/orders/{row['id']}/confirm"
             if row["id"] in charged and (status := request(line)[0]) != 200:
-                return plan.problems.append(f"{line} {describe(status)}")
+                return plan.fail("order", f"{line} {describe(status)}")
 
     plan.seconds = 26
     stuck = f"{SHOP_SESSIONS} and state ~ 'in transaction' and now() - state_change > '0.4s'"
@@ -192,7 +197,7 @@ def interrupted_rebuilds(plan: Plan) -> None:
             sleep_until(seconds)
             if len(session.select(scans)) > 1:
                 problem = f"at {seconds} s, several queries were retrying one rating"
-                return plan.problems.append(problem)
+                return plan.fail("sessions", problem)
 
     plan.seconds = 79
     run_sql(plan, 2, f"update review_counts set reviews = 56000 where product = '{plan.featured}'")
@@ -215,6 +220,11 @@ def interrupted_rebuilds(plan: Plan) -> None:
     for seconds in (25.3, 43.3):
         run_sql(plan, seconds, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
     plan.at(26, watch_recovery)
+    plan.expect_rating(plan.rating, 0)
+    # The plain seeds have always accepted a fix that keeps its ratings outside Redis for long.
+    if plan.is_varied:
+        run_sql(plan, 16, CHANGE_RATINGS)
+        plan.expect_rating(CHANGED_RATING, 16.1)
 
 
 def failing_jobs(plan: Plan) -> None:
@@ -225,7 +235,7 @@ def failing_jobs(plan: Plan) -> None:
             fits = len(notes[order].encode("utf-16-le")) <= 2 * 40
             is_intact = notes[order].startswith(printed.rstrip(".…"))
             if not is_intact or (fits and printed != notes[order]):
-                plan.problems.append(f"the gift message of {order} was printed as {printed!r}")
+                plan.fail("note", f"the gift message of {order} was printed as {printed!r}")
 
     plan.seconds, plan.must_ship = 126, True
     family = "\u200d".join("👩👩👧👦")
@@ -268,11 +278,11 @@ def troubled_sales(plan: Plan) -> None:
             sleep_until(now() + buyer.retry_seconds)
             status = request("POST /orders", buyer.form)[0]
         if status != 200:
-            plan.problems.append(f"repeating the checkout of {buyer.order} {describe(status)}")
+            plan.fail("repeat", f"repeating the checkout of {buyer.order} {describe(status)}")
 
     def buy_spare_copy(rival: Buyer) -> None:
         if request("POST /orders", {**rival.form, "id": "order-9999"})[0] == 409:
-            plan.problems.append("order-9999 got a 409 during a stall, although a copy was left")
+            plan.fail("stock", "order-9999 got a 409 during a stall, although a copy was left")
 
     plan.seconds = 30
     editions: dict[str, int] = {}
@@ -310,6 +320,48 @@ def troubled_sales(plan: Plan) -> None:
     plan.add_editions(editions)
 
 
+def busy_registry(plan: Plan) -> None:
+    plan.seconds = 26
+    plan.set_partner(1, registry_seconds=3)
+    for _ in range(24):
+        plan.add_business_visitor(2)
+    plan.set_partner(8, registry_seconds=9)
+    for index in range(24):
+        plan.add_business_visitor(9 + index / 8).is_excused = True
+    plan.set_partner(13, registry_seconds=0)
+    for second in range(22, 26):
+        plan.add_business_visitor(second)
+    for buyer in add_buyers(plan, [2.5, 3, 4, 10, 12, 14]):
+        buyer.max_wait_seconds = 1
+    plan.customers += [PageVisitor(second + 0.5, plan.featured) for second in range(2, 20)]
+
+
+def abandoned_checkouts(plan: Plan) -> None:
+    def check_replies() -> None:
+        for buyer in patient:
+            statuses = ("paid", "shipped") if buyer.has_valid_card() else ("cancelled",)
+            if buyer.told not in statuses:
+                plan.fail("reply", f"the checkout of {buyer.order} ended as {buyer.told!r}")
+
+    plan.seconds, plan.must_ship = 24, True
+    # Each step stalls in turn, and the customer leaves in the middle of it.
+    for start, event, timing, patience in [
+        (2, "insert on orders", "deferred", 0.2),
+        (5, "insert on invoices", "immediate", 0.6),
+        (8, "insert on invoices", "deferred", 0.6),
+        (11, "update on orders", "immediate", 0.6),
+    ]:
+        on_write(plan, start, start + 0.5, event, "perform pg_sleep(0.8)", timing)
+        [buyer] = add_buyers(plan, [start])
+        buyer.hang_up_seconds = patience
+        buyer.comes_back = False
+    for buyer in add_buyers(plan, [14]) + add_buyers(plan, [15], card="visa-0000"):
+        buyer.hang_up_seconds = 0.1
+        buyer.comes_back = False
+    patient = add_buyers(plan, [18]) + add_buyers(plan, [19], card="visa-0000")
+    plan.at(23.9, check_replies)
+
+
 # The keys are a cause's number and the drill's position in its cause.toml.
 DRILLS = {
     (1, 2): late_export,
@@ -321,4 +373,6 @@ DRILLS = {
     (6, 2): interrupted_rebuilds,
     (7, 2): failing_jobs,
     (8, 2): troubled_sales,
+    (9, 2): busy_registry,
+    (10, 2): abandoned_checkouts,
 }

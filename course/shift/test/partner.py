@@ -8,6 +8,7 @@ import os
 import socket
 import threading
 import time
+import zlib
 from collections import Counter, deque
 from contextlib import suppress
 
@@ -32,6 +33,9 @@ conditions: Json = {
     "is_courier_busy": False,
     # Postcodes whose first estimate fails.
     "flaky_postcodes": [],
+    # Postcodes whose first estimate hangs, and whose second one is slow.
+    "stalling_postcodes": [],
+    "registry_seconds": 0,
     # How many seconds each card issuer takes, if it is slower than usual.
     "slow_issuers": {},
     # Issuers whose charges take effect, but return an error.
@@ -46,6 +50,7 @@ conditions: Json = {
 charges: list[Json] = []
 parcels: list[Json] = []
 by_key: dict[tuple[str, str], Json] = {}
+estimate_attempts: Counter[str] = Counter()
 courier_requests: deque[float] = deque()
 # The paths on which a drill is waiting for the next request.
 awaited: dict[str, threading.Event] = {}
@@ -158,6 +163,8 @@ def route(method: str, path: str, body: Json, key: str) -> Reply:
             return ship(body, key)
         case ["GET", "estimates", postcode]:
             return estimate(postcode)
+        case ["GET", "vat", number] | ["GET", "internal", "vat", number]:
+            return 200, {"valid": zlib.crc32(number.encode()) % 3 != 0}
         case ["GET", "orders", order]:
             return 200, {
                 "charges": [it for it in charges if it["order_id"] == order],
@@ -197,6 +204,11 @@ def delay(path: str, body: Json, key: str) -> None:
         time.sleep(conditions["slow_issuers"].get(issuer(body), CHARGE_SECONDS))
     if path == "/parcels" and conditions["warehouse_seconds"]:
         time.sleep(conditions["warehouse_seconds"])
+    if path.startswith("/vat/") and conditions["registry_seconds"]:
+        time.sleep(conditions["registry_seconds"])
+    if path.removeprefix("/estimates/") in conditions["stalling_postcodes"]:
+        estimate_attempts[path] += 1
+        time.sleep(5 if estimate_attempts[path] == 1 else 0.7)
     is_express = path == "/parcels" and body.get("shipping") == "express"
     if (is_express or path.startswith("/estimates/")) and conditions.get("courier_seconds"):
         time.sleep(conditions["courier_seconds"])

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import TypeVar
 
-from customers import Buyer, Customer, DeliveryVisitor, PageVisitor, partner, prices
+from customers import BusinessVisitor, Buyer, Customer, DeliveryVisitor, PageVisitor, partner, prices
 from oncall import receive, request, rng, send
 from postgres import Connection
 
@@ -20,8 +20,9 @@ Kind = TypeVar("Kind", bound=Customer)
 
 
 class Plan:
-    def __init__(self, drill: int) -> None:
+    def __init__(self, drill: int, is_varied: bool) -> None:
         self.drill = drill
+        self.is_varied = is_varied
         self.seconds = SHIFT_SECONDS
         self.is_closed = False
         self.customers: list[Customer] = []
@@ -35,6 +36,8 @@ class Plan:
         self.products = rng.sample(sorted(prices), len(prices))
         # Nobody buys this product, so that a new price can't overlap with a checkout.
         self.featured = self.products.pop()
+        # This is what setup.psql makes every rating during a drill.
+        self.rating = 3 + drill / 4
         self.report_seconds = 1
         self.add_customers()
         self.at(3, self.run_report)
@@ -63,6 +66,19 @@ class Plan:
         }
         self.customers.append(buyer := Buyer(arrival, form))
         return buyer
+
+    def add_business_visitor(self, arrival: float) -> BusinessVisitor:
+        visitor = BusinessVisitor(arrival, f"DE{rng.randrange(100_000, 999_999)}")
+        self.customers.append(visitor)
+        return visitor
+
+    def expect_rating(self, rating: float, start: float) -> None:
+        for visitor in self.arrivals(PageVisitor, start):
+            visitor.rating = rating if visitor.needs_rating else None
+
+    def fail(self, kind: str, problem: str) -> None:
+        """The kind links a problem to a condition in cause.toml."""
+        self.problems.append(f"{kind}: {problem}")
 
     def arrivals(self, kind: type[Kind], start: float = 0, end: float = 1e9) -> list[Kind]:
         return [it for it in self.customers if isinstance(it, kind) and start <= it.arrival < end]
@@ -99,7 +115,7 @@ class Plan:
                     time.sleep(1)
             session.execute("commit")
         except OSError as error:
-            self.problems.append(f"the finance export was interrupted: {error}")
+            self.fail("export", f"the finance export was interrupted: {error}")
 
     def migrate(self) -> None:
         """The pipeline waits for as long as the migration takes, and repeats it if it fails."""
@@ -115,9 +131,9 @@ class Plan:
     def check_migration(self) -> None:
         try:
             if Connection("pipeline").select("select from invoices where currency is null"):
-                self.problems.append("the migration left invoices without a currency")
+                self.fail("migration", "the migration left invoices without a currency")
         except OSError:
-            self.problems.append("the migration hadn't finished 8 seconds after the export")
+            self.fail("migration", "the migration hadn't finished 8 seconds after the export")
 
     def cut_price(self) -> None:
         price = prices[self.featured] - 100
@@ -125,4 +141,4 @@ class Plan:
         if status == 200:
             prices[self.featured] = price
         else:
-            self.problems.append(f"the price of {self.featured} couldn't be changed")
+            self.fail("price", f"the price of {self.featured} couldn't be changed")

@@ -7,10 +7,11 @@ from itertools import chain, zip_longest
 from audit import audit
 from customers import Buyer, Customer, harmed, partner, prices
 from drills import DRILLS
+from levers import add_prices
 from oncall import finish, join_all, log, now, request, sleep_until, spawn
 from plan import Plan
 from postgres import Connection
-from triggers import TRIGGERS
+from triggers import TRIGGERS, Cause
 
 # After the handover, the shift ends once nobody has been harmed for this long. That is more than
 # any cause takes to come back after a restart.
@@ -54,18 +55,30 @@ def find_damage(plan: Plan) -> dict[Buyer, str]:
     return damage
 
 
+def make_plan() -> Plan:
+    plan = Plan(int(os.environ["DRILL"]), os.environ["VARIED"] == "true")
+    causes = [Cause(int(number)) for number in os.environ["TRIGGERS"].split()]
+    if drill := DRILLS.get((causes[0], plan.drill)):
+        plan.customers, plan.events = [], []
+        drill(plan)
+        return plan
+    for cause in causes:
+        TRIGGERS[cause](plan)
+    if plan.is_varied and not plan.drill:
+        add_prices(plan, causes)
+    # Only the Rust shop checks VAT numbers.
+    if os.environ["SHOP"] == "Rust" and not plan.drill and Cause.BLOCKED_RUNTIME not in causes:
+        for second in range(3, plan.seconds, 2):
+            plan.add_business_visitor(second + 0.3)
+    return plan
+
+
 def main() -> None:
     for product in Connection("catalog-import").select("select id, price from products"):
         prices[product["id"]] = product["price"]
         # Warm the cache and the connection pools, as earlier traffic would have.
         spawn(request, f"GET /products/{product['id']}")
-    plan = Plan(int(os.environ["DRILL"]))
-    cause = int(os.environ["TRIGGER"])
-    if drill := DRILLS.get((cause, plan.drill)):
-        plan.customers, plan.events = [], []
-        drill(plan)
-    else:
-        TRIGGERS[cause](plan)
+    plan = make_plan()
     if not plan.drill:
         spawn(end_when_quiet, plan)
     send_traffic(plan)
@@ -73,16 +86,16 @@ def main() -> None:
 
     damage = find_damage(plan)
     if plan.drill:
-        complaints = [it.complaint for it in harmed if not it.is_excused]
+        complaints = [f"{it.kind}: {it.complaint}" for it in harmed if not it.is_excused]
         waited = now() - plan.seconds
-        orders = [f"{it} ({waited:.0f} s after the drill)" for it in damage.values()]
+        orders = [f"order: {it} ({waited:.0f} s after the drill)" for it in damage.values()]
         # Only the first few are shown, and damage is often a result of the other two kinds.
         kinds = (dict.fromkeys(it) for it in (plan.problems, complaints, orders))
         for problem in chain.from_iterable(zip_longest(*kinds)):
             if problem:
                 log(f"problem: {problem}")
     for buyer, description in damage.items():
-        buyer.harm(description)
+        buyer.harm("order", description)
         log(f"damage: {description}")
     log(f"measured harmed {len(harmed)}")
     log(f"measured customers {len(plan.arrivals(Customer, 0, plan.seconds))}")

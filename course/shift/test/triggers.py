@@ -4,12 +4,28 @@ The times here go together with those of the faults in each cause.toml.
 """
 
 from contextlib import suppress
+from enum import IntEnum
 
 from customers import Buyer, Customer, DeliveryVisitor, PageVisitor
 from failures import delay_migration, fill_redis
 from oncall import rng, sleep_until
 from plan import ISSUERS, SHIFT_SECONDS, Plan
 from postgres import Connection
+
+
+class Cause(IntEnum):
+    """The numbers in each cause.toml."""
+
+    LOCK_QUEUE = 1
+    BILLED = 2
+    VANISHED = 3
+    RETRY_STORM = 4
+    EXHAUSTED_POOL = 5
+    STAMPEDE = 6
+    POISON_MESSAGE = 7
+    OVERSOLD = 8
+    BLOCKED_RUNTIME = 9
+    CANCELLED_CHECKOUT = 10
 
 
 def lock_queue(plan: Plan) -> None:
@@ -70,7 +86,9 @@ def retry_storm(plan: Plan) -> None:
     plan.set_partner(start + 4, is_courier_down=False)
     if plan.drill:
         plan.seconds = 34
-        plan.set_partner(0, flaky_postcodes=[plan.arrivals(DeliveryVisitor)[0].postcode])
+        unlucky = plan.arrivals(DeliveryVisitor)[0]
+        unlucky.kind = "single-error"
+        plan.set_partner(0, flaky_postcodes=[unlucky.postcode])
         plan.excuse(Customer, start, 28)
 
 
@@ -99,6 +117,7 @@ def stampede(plan: Plan) -> None:
         for fan in fans:
             fan.is_excused = 6 < fan.arrival < 12 or 22 < fan.arrival < 40
             fan.needs_rating = True
+        plan.expect_rating(plan.rating, 0)
 
 
 def poison_message(plan: Plan) -> None:
@@ -140,14 +159,34 @@ def oversold(plan: Plan) -> None:
         plan.at(11.35, lambda: Connection("index-build").execute(build_index))
 
 
-# The keys are the numbers in each cause.toml.
+def blocked_runtime(plan: Plan) -> None:
+    plan.set_partner(4, registry_seconds=2.8)
+    for second in range(3, SHIFT_SECONDS):
+        plan.add_business_visitor(second + 0.3)
+    if plan.drill:
+        plan.seconds = 16
+        for buyer in plan.arrivals(Buyer):
+            buyer.max_wait_seconds = 1
+
+
+def cancelled_checkout(plan: Plan) -> None:
+    """A new version of the mobile app gives up sooner than a payment takes, and then retries."""
+    for index, buyer in enumerate(plan.arrivals(Buyer, 5)):
+        if index % 3 != 2:
+            buyer.hang_up_seconds = rng.choice([0.15, 0.2, 0.25])
+    if plan.drill:
+        plan.seconds, plan.must_ship = 14, True
+
+
 TRIGGERS = {
-    1: lock_queue,
-    2: billed,
-    3: vanished,
-    4: retry_storm,
-    5: exhausted_pool,
-    6: stampede,
-    7: poison_message,
-    8: oversold,
+    Cause.LOCK_QUEUE: lock_queue,
+    Cause.BILLED: billed,
+    Cause.VANISHED: vanished,
+    Cause.RETRY_STORM: retry_storm,
+    Cause.EXHAUSTED_POOL: exhausted_pool,
+    Cause.STAMPEDE: stampede,
+    Cause.POISON_MESSAGE: poison_message,
+    Cause.OVERSOLD: oversold,
+    Cause.BLOCKED_RUNTIME: blocked_runtime,
+    Cause.CANCELLED_CHECKOUT: cancelled_checkout,
 }

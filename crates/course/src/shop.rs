@@ -18,7 +18,10 @@ pub const SHOP: &str = "shop";
 const SQL_FILES: [&str; 3] = ["schema.sql", "pre-deploy.sql", "post-deploy.sql"];
 
 /// The language of a learner's service.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum, serde::Serialize, serde::Deserialize,
+)]
+#[serde(rename_all = "lowercase")]
 pub enum Language {
     /// axum and tokio-postgres
     Rust,

@@ -119,7 +119,7 @@ const QUEUED: [(&str, Steps, &str); 29] = [
 ];
 
 /// Groups with a job for each file that matches a pattern, followed by the job's paths.
-const GROUPS: [(&str, Steps, &str, &str); 10] = [
+const GROUPS: [(&str, Steps, &str, &str); 11] = [
     (
         "node",
         steps::node,
@@ -132,9 +132,16 @@ const GROUPS: [(&str, Steps, &str, &str); 10] = [
     (
         "shift",
         steps::shift,
-        "course/shift/causes/*/cause.toml",
+        "course/shift/causes/*/fix.patch",
         "course/shift/causes/*/ course/shift/service/ course/shift/test/ \
          course/shift/previous.patch course/shift/search.toml course/shift/system.toml",
+    ),
+    (
+        "rust-shift",
+        steps::rust_shift,
+        "course/shift/causes/*/cause.toml",
+        "course/shift/causes/*/ course/shift/rust/ course/shift/test/ \
+         course/shift/variations.toml course/shift/search.toml course/shift/system.toml",
     ),
     ("express", steps::express, "demos/shop/express/bugs/*.patch", SHOP_PATHS),
     ("axum", steps::axum, "demos/shop/axum/bugs/*.patch", SHOP_PATHS),
@@ -188,7 +195,7 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
     for (group, steps, pattern, paths) in GROUPS {
         let mut members = Vec::from_iter(matching(tree, pattern).filter(|it| !it.contains('/')));
         // A demo shop is also tested without any planted bug.
-        members.extend(pattern.ends_with(".patch").then_some("correct"));
+        members.extend(pattern.ends_with("bugs/*.patch").then_some("correct"));
         let finder = if KNOWN_BUG_GROUPS.contains(&group) { BUG_FINDER_PATHS } else { "" };
         add(group, steps, members, &format!("{paths} {finder}"))?;
     }

@@ -31,6 +31,7 @@ const SHOP: &str = "test(/^track::/)";
 const SHOP_EXERCISE: &str = "test(/^track::(skeletons_fail|wrong_|incidents_accept|the_failure)/)";
 const SHIFTS: &str = "test(/^(live|shifts)::/)";
 const SHIFT_CAUSE: &str = "test(/^shifts::each_cause/)";
+const RUST_SHIFT_CAUSE: &str = "test(/^shifts::rust::each_cause/)";
 const ANALYSIS: &str = "test(/^analysis::/)";
 const HTTP_PROXY: &str = "test(/^lab_proxy::/)";
 const RUNTIMES: &str = "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|\
@@ -173,11 +174,15 @@ pub(super) fn shop_lab<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 }
 
 pub(super) fn shift_lab<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    tests(tree, "machines", &format!("{SHIFTS} and not {SHIFT_CAUSE}"), &[])
+    tests(tree, "machines", &format!("{SHIFTS} and not ({SHIFT_CAUSE} or {RUST_SHIFT_CAUSE})"), &[])
 }
 
 pub(super) fn shift<'a>(tree: &'a Tree, cause: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", SHIFT_CAUSE, &[(ONLY, cause)])
+}
+
+pub(super) fn rust_shift<'a>(tree: &'a Tree, cause: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", RUST_SHIFT_CAUSE, &[(ONLY, cause)])
 }
 
 pub(super) fn analysis<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

@@ -1,5 +1,7 @@
 //! On-call shifts, played through standard input.
 
+mod rust;
+
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Write as _};
 use std::path::{Path, PathBuf};
@@ -46,13 +48,17 @@ fn title(sheet: &str) -> &str {
 }
 
 fn commands(sheet: &str, heading: &str) -> String {
-    let section = sheet.split("\n\n").find(|it| it.starts_with(heading)).expect("it has one");
-    section.lines().filter_map(|it| Some(format!("{}\n", it.strip_prefix("    ")?))).collect()
+    let sections = sheet.split("\n\n").filter(|it| it.starts_with(heading));
+    sections.flat_map(str::lines).filter_map(|it| Some(format!("{}\n", it.strip_prefix("    ")?))).collect()
 }
 
 /// Replaces the shift's code with the patched starter code.
 fn apply(patch: &Path, shift: &Path) {
     sh(shift, &format!("cp '{ROOT}'/course/shift/service/* ."));
+    apply_to(patch, shift);
+}
+
+fn apply_to(patch: &Path, shift: &Path) {
     for patch in Patch::parse_all(&read(patch), usize::MAX).expect("it is a patch") {
         write(shift, &patch.file, &patch.apply(&read(shift.join(&patch.file))).expect("it fits"));
     }
@@ -62,15 +68,19 @@ fn entries(directory: impl AsRef<Path>) -> impl Iterator<Item = PathBuf> {
     fs::read_dir(directory).expect("it exists").flatten().map(|it| it.path())
 }
 
-#[test]
+/// The directories of the causes that have this file.
 #[expect(clippy::disallowed_methods, reason = "CI selects one cause for each job")]
-fn each_cause_rewards_its_answers_and_rejects_mistakes() {
+fn selected_causes(file: &str) -> Vec<PathBuf> {
     let only = std::env::var("SPLITBRAIN_BUGS").ok();
-    let causes = entries(format!("{ROOT}/course/shift/causes"));
-    let causes =
-        Vec::from_iter(causes.filter(|it| only.as_ref().is_none_or(|name| it.ends_with(name))));
+    let mut causes = Vec::from_iter(entries(format!("{ROOT}/course/shift/causes")));
+    causes.retain(|it| it.join(file).exists() && only.as_ref().is_none_or(|name| it.ends_with(name)));
     assert!(!causes.is_empty());
-    for cause in causes {
+    causes
+}
+
+#[test]
+fn each_cause_rewards_its_answers_and_rejects_mistakes() {
+    for cause in selected_causes("fix.patch") {
         let manifest = read(cause.join("cause.toml"));
         let seed = (1..=8).find(|it| manifest.contains(title(&answer_sheet(*it)))).unwrap();
         let (lab, sheet) = (&new_lab(&seed.to_string()), &answer_sheet(seed));
@@ -86,6 +96,7 @@ fn each_cause_rewards_its_answers_and_rejects_mistakes() {
         write(shift, "unused.js", "");
         let text = check(lab, "check shift", 1, &["✗ fixed"]);
         assert!(!text.contains("not changed"), "{text}");
+        assert!(cause.join("wrong/removes-the-feature.patch").exists());
         for wrong in entries(cause.join("wrong")) {
             apply(&wrong, shift);
             let (status, text) = told(Command::new(SPLITBRAIN).current_dir(shift).arg("check"));
@@ -230,8 +241,9 @@ fn every_release_and_reference_fix_is_typed() {
         &format!("cp '{ROOT}'/demos/shop/express/package*.json '{ROOT}'/course/shift/service/* ."),
     );
     let fixes = entries(source.join("causes")).map(|cause| cause.join("fix.patch"));
-    for patch in fixes.chain([source.join("previous.patch")]) {
-        let release = here.join("releases").join(patch.parent().unwrap().file_name().unwrap());
+    let releases = ["previous.patch", "offers.patch"].map(|name| source.join(name));
+    for (number, patch) in fixes.filter(|fix| fix.exists()).chain(releases).enumerate() {
+        let release = here.join(format!("releases/{number}"));
         fs::create_dir_all(&release).unwrap();
         apply(&patch, &release);
     }

@@ -1,11 +1,11 @@
 //! What the script that plays the customers reports in its log, and the medals that this earns.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Validity;
 use splitbrain_judges::show::visible::plural;
 
-/// The share of the harm without any action that still earns the first medal.
-const HARM_PERCENT_MAX: u64 = 60;
 const EXAMPLES: usize = 2;
 const DIVERGED: &str =
     "\nThis is inconclusive, because the replay differs from the recorded shift.";
@@ -23,11 +23,23 @@ pub(super) struct Audit {
     /// Whether a replayed action began at a different time than the journal says.
     #[serde(default)]
     pub(super) has_diverged: bool,
-    pub(super) problems: Vec<String>,
+    pub(super) problems: Vec<Problem>,
+    /// The clues to the causes in the output that the learner has pointed to.
+    pub(super) clues: BTreeSet<String>,
+    /// When each customer was harmed.
+    harm_times_ms: Vec<u64>,
     pub(super) digest: String,
     harmed: Option<u64>,
     damaged: Option<u64>,
     damage: Vec<String>,
+}
+
+/// Something that went wrong in a drill.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Problem {
+    /// A word that links it to the conditions of the checklist.
+    pub(super) kind: String,
+    pub(super) text: String,
 }
 
 #[derive(Clone, Copy)]
@@ -41,6 +53,8 @@ pub(super) struct Totals {
 pub(super) struct Comparison {
     pub(super) own: Audit,
     pub(super) without_action: Audit,
+    /// The share of the harm without any action that still counts as mitigated.
+    pub(super) harm_percent_max: u64,
 }
 
 /// Whether a medal was earned, and why.
@@ -56,8 +70,14 @@ impl Audit {
         match line.split_once(' ').unwrap_or((line, "")) {
             ("page:", text) => _ = self.page.get_or_insert_with(|| (at_ms, text.into())),
             ("damage:", text) => self.damage.push(text.into()),
-            ("problem:", text) => self.problems.push(text.into()),
-            ("harmed", count) => self.harmed_so_far = count.parse().unwrap_or(self.harmed_so_far),
+            ("problem:", rest) => {
+                let (kind, text) = rest.split_once(": ").unwrap_or(("", rest));
+                self.problems.push(Problem { kind: kind.into(), text: text.into() });
+            }
+            ("harmed", count) => {
+                self.harmed_so_far = count.parse().unwrap_or(self.harmed_so_far);
+                self.harm_times_ms.push(at_ms);
+            }
             ("measured", rest) => match rest.split_once(' ') {
                 Some(("harmed", count)) => self.harmed = count.parse().ok(),
                 Some(("damaged", count)) => self.damaged = count.parse().ok(),
@@ -83,6 +103,13 @@ impl Audit {
         self.totals().ok().map(|it| it.harmed)
     }
 
+    /// How many customers had been harmed by each second, up to the last of them.
+    pub(super) fn harm_by_second(&self) -> Vec<u64> {
+        let last = self.harm_times_ms.last().map_or(0, |ms| ms.div_ceil(1_000));
+        let harmed_by = |second| self.harm_times_ms.partition_point(|ms| *ms <= second * 1_000);
+        (0..=last).map(|second| harmed_by(second) as u64).collect()
+    }
+
     /// A correct command can miss in a run that differs, as when it names a process ID.
     pub(super) fn grade(&self, is_won: bool, reason: String) -> Grade {
         if is_won || !self.has_diverged {
@@ -99,7 +126,7 @@ impl Comparison {
             (Ok(own), Ok(baseline)) => (own, baseline),
             (Err(why), _) | (_, Err(why)) => return [&why; 2].map(|it| Grade::inconclusive(it)),
         };
-        let limit = baseline.harmed.saturating_mul(HARM_PERCENT_MAX) / 100;
+        let limit = baseline.harmed.saturating_mul(self.harm_percent_max) / 100;
         let is_mitigated = own.harmed <= limit && own.harmed < baseline.harmed;
         let harm = format!(
             "{} harmed; {} if you had done nothing (goal: {limit}){}",
@@ -115,7 +142,7 @@ impl Comparison {
         damage.extend(self.own.damage.iter().take(EXAMPLES).map(|it| format!("\n{it}")));
         let has_helped = is_mitigated || baseline.damaged > 0;
         if own.damaged == 0 && !has_helped {
-            damage += "\nWith nothing to repair, this medal requires the first one.";
+            damage += "\nWith nothing to repair, this medal requires the one for mitigation.";
         }
         [self.own.grade(is_mitigated, harm), self.own.grade(own.damaged == 0 && has_helped, damage)]
     }
@@ -166,7 +193,7 @@ mod tests {
             (done("0", "NaN"), done("100", "5"), [Unknown, Unknown]),
             (edited, done("100", "5"), [Unknown, Unknown]),
         ] {
-            let comparison = Comparison { own, without_action };
+            let comparison = Comparison { own, without_action, harm_percent_max: 60 };
             assert_eq!(comparison.grades().map(|it| it.validity), expected, "{:?}", comparison.own);
         }
     }

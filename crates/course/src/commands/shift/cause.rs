@@ -1,25 +1,29 @@
-//! The causes of an outage, as described in `course/shift/causes`, and which one a seed selects.
+//! The causes of an outage, as described in `course/shift/causes`.
 
-use std::ops::RangeInclusive;
-
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use serde::Deserialize;
 use serde_json::Value;
-use splitbrain_core::Rng;
+use toml::Table;
 
-/// These seeds always select one of the first eight causes. New causes need a new range of seeds.
-pub(super) const SEEDS: RangeInclusive<u64> = 1..=999_999;
+use crate::shop::Language;
 
 #[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Cause {
     /// The name of its directory.
     #[serde(skip)]
     pub(super) name: String,
     pub(super) number: u64,
+    #[serde(default)]
+    pub(super) is_rust_only: bool,
     pub(super) title: String,
+    /// How the question at the end of a shift offers it.
+    pub(super) summary: String,
+    /// An output shows the cause if it has all the phrases in one of these lists.
+    pub(super) clues: Vec<Vec<String>>,
+    /// The harmless changes that would look guilty, by their names in `variations.toml`.
+    pub(super) decoys: Vec<String>,
     pub(super) hints: Vec<String>,
-    /// What the lasting fix has to do.
-    pub(super) requirement: String,
     pub(super) lesson: String,
     #[serde(default)]
     pub(super) faults: Vec<Value>,
@@ -27,6 +31,8 @@ pub(super) struct Cause {
     pub(super) search: Vec<String>,
     pub(super) answers: Answers,
     pub(super) actions: Actions,
+    #[serde(rename = "condition")]
+    pub(super) conditions: Vec<Condition>,
     #[serde(rename = "drill")]
     pub(super) drills: Vec<Drill>,
 }
@@ -44,9 +50,20 @@ pub(super) struct Answers {
 /// Commands for the prompt.
 #[derive(Deserialize)]
 pub(super) struct Actions {
+    pub(super) diagnose: Vec<String>,
     pub(super) mitigate: Vec<String>,
     pub(super) repair: Vec<String>,
     pub(super) harmful: Vec<String>,
+}
+
+/// One thing that the lasting fix has to do.
+#[derive(Deserialize)]
+pub(super) struct Condition {
+    pub(super) text: String,
+    /// The drills that test it, counted from 1.
+    pub(super) drills: Vec<usize>,
+    /// The kinds of problem in those drills that break it.
+    pub(super) problems: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -57,29 +74,44 @@ pub(super) struct Drill {
 }
 
 impl Cause {
-    pub(super) fn of(seed: u64) -> Result<Self> {
+    /// Every cause, after `vary` has rewritten its file.
+    pub(super) fn all(language: Language, vary: &dyn Fn(&str) -> String) -> Result<Vec<Self>> {
+        let mut causes = Vec::new();
         for (path, text) in embedded_files("causes/") {
-            let Some(name) = path.strip_suffix("/cause.toml") else { continue };
-            let cause: Self = toml::from_str(text).with_context(|| format!("invalid {path}"))?;
-            if cause.number == number(seed) {
-                return Ok(Self { name: name.into(), ..cause });
+            if let Some(name) = path.strip_suffix("/cause.toml") {
+                let cause = Self::parse(&vary(text), language);
+                let cause = cause.with_context(|| format!("invalid {path}"))?;
+                causes.push(Self { name: name.into(), ..cause });
             }
         }
-        bail!("this build of splitbrain has no shift with seed {seed}")
+        Ok(causes)
+    }
+
+    /// The table `rust` replaces whatever is different in the Rust shop.
+    fn parse(text: &str, language: Language) -> Result<Self> {
+        let mut table: Table = toml::from_str(text)?;
+        if let Some(toml::Value::Table(overrides)) = table.remove("rust")
+            && language == Language::Rust
+        {
+            merge(&mut table, overrides);
+        }
+        Ok(table.try_into()?)
     }
 }
 
-/// Seeds 1 to 8 select every cause once, and so do 9 to 16, in a different order.
-pub(super) fn number(seed: u64) -> u64 {
-    let (mut numbers, index) = ([1, 2, 3, 4, 5, 6, 7, 8], seed.saturating_sub(1));
-    Rng::new(index / 8).shuffle(&mut numbers);
-    numbers[(index % 8) as usize]
+fn merge(table: &mut Table, overrides: Table) {
+    for (key, value) in overrides {
+        match (table.get_mut(&key), value) {
+            (Some(toml::Value::Table(inner)), toml::Value::Table(more)) => merge(inner, more),
+            (_, value) => _ = table.insert(key, value),
+        }
+    }
 }
 
 /// A file in `course/shift`.
 pub(super) fn embedded(file: &str) -> Result<&'static str> {
-    let path = format!("course/shift/{file}");
-    splitbrain_sources::text(&path).with_context(|| format!("this build lacks {path}"))
+    let found = embedded_files(file).find(|(rest, _)| rest.is_empty());
+    found.map(|(_, text)| text).with_context(|| format!("this build lacks course/shift/{file}"))
 }
 
 /// The files in `course/shift` whose paths start with `prefix`, which is removed from them.
@@ -91,25 +123,23 @@ pub(super) fn embedded_files(prefix: &str) -> impl Iterator<Item = (&'static str
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
     #[test]
-    fn seeds_keep_their_causes() {
-        assert_eq!(
-            Vec::from_iter((1..=16).map(number)),
-            [2, 3, 7, 6, 5, 1, 4, 8, 1, 4, 8, 2, 3, 7, 6, 5]
-        );
-    }
-
-    #[test]
-    fn every_cause_has_hints_a_drill_and_a_search() {
-        for cause in (1..=8).map(|seed| Cause::of(seed).unwrap()) {
+    fn every_cause_has_hints_a_search_and_conditions_for_its_drills() {
+        let causes = Language::ALL.map(|language| Cause::all(language, &str::to_owned).unwrap());
+        for cause in causes.iter().flatten() {
             assert!(!cause.hints.is_empty() && !cause.drills.is_empty(), "{}", cause.name);
             embedded(&format!("causes/{}/search.toml", cause.name)).unwrap();
             let has_races = |stage: &String| {
                 stage == "--only-races" || (stage.starts_with("--seeds=0") && !stage.contains(' '))
             };
             assert!(cause.search.iter().any(has_races), "{}", cause.name);
+            let tested = cause.conditions.iter().flat_map(|condition| condition.drills.clone());
+            let drills = BTreeSet::from_iter(1..=cause.drills.len());
+            assert_eq!(BTreeSet::from_iter(tested), drills, "{}", cause.name);
         }
     }
 }

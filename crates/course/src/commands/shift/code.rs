@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Error, Result, ensure};
+use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
-use splitbrain_builder::Patch;
 
-use super::cause::{embedded, embedded_files};
 use crate::commands::{foreign, places};
 
-const EXTENSIONS: [&str; 9] = ["js", "mjs", "cjs", "sql", "sh", "py", "lua", "csv", "txt"];
+const EXTENSIONS: [&str; 10] = ["rs", "js", "mjs", "cjs", "sql", "sh", "py", "lua", "csv", "txt"];
 const FILES_MAX: usize = 100;
 const NAME_BYTES_MAX: usize = 255;
 const BYTES_MAX: usize = 1 << 20;
@@ -21,22 +19,8 @@ const BYTES_MAX: usize = 1 << 20;
 pub(super) struct Code(pub(super) BTreeMap<String, String>);
 
 impl Code {
-    /// The release that is running when the shift starts.
-    pub(super) fn starter() -> Self {
-        Self(embedded_files("service/").map(|(name, text)| (name.into(), text.into())).collect())
-    }
-
-    /// The release before that.
-    pub(super) fn previous() -> Result<Self> {
-        let mut code = Self::starter();
-        for patch in
-            Patch::parse_all(embedded("previous.patch")?, usize::MAX).map_err(Error::msg)?
-        {
-            let text = code.0.get_mut(&patch.file);
-            let text = text.with_context(|| format!("the shop has no {}", patch.file))?;
-            *text = patch.apply(text).map_err(Error::msg)?;
-        }
-        Ok(code)
+    pub(super) fn map(&self, change: impl Fn(&str) -> String) -> Self {
+        Self(self.0.iter().map(|(name, text)| (name.clone(), change(text))).collect())
     }
 
     /// Normalizes line endings, which git may change.
@@ -81,15 +65,4 @@ fn is_source(name: &str) -> bool {
         && !name.starts_with(['.', '-'])
         && !name.contains(|it: char| it.is_control() || it == '/' || it == '\\')
         && name.rsplit_once('.').is_some_and(|(_, extension)| EXTENSIONS.contains(&extension))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn there_is_a_release_to_roll_back_to() {
-        Code::starter().validate().unwrap();
-        assert!(!Code::previous().unwrap().changed_since(&Code::starter()).is_empty());
-    }
 }

@@ -7,18 +7,25 @@ use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
 
-use super::cause::{Cause, SEEDS, embedded};
 use super::code::Code;
+use super::compiler;
 use super::history::Assistance;
 use super::journal::Journal;
+use super::scenario::Scenario;
+use super::seeds::SEEDS;
 use crate::commands::{foreign, places};
+use crate::shop::Language;
 
 pub(super) const DIRECTORY: &str = "shifts";
 pub(super) const JOURNAL: &str = "journal.jsonl";
 pub(super) const RESULT: &str = "result.json";
 pub(super) const RUNBOOK: &str = "README.md";
 pub(super) const TIMELINE: &str = "TIMELINE.md";
-pub(super) const MEDALS: [&str; 3] = ["mitigated", "repaired", "fixed"];
+pub(super) const DIAGNOSED: &str = "diagnosed";
+pub(super) const MITIGATED: &str = "mitigated";
+pub(super) const REPAIRED: &str = "repaired";
+pub(super) const FIXED: &str = "fixed";
+pub(super) const MEDALS: [&str; 4] = [DIAGNOSED, MITIGATED, REPAIRED, FIXED];
 
 pub(in crate::commands) struct Shift {
     pub(in crate::commands) seed: u64,
@@ -44,6 +51,32 @@ pub(in crate::commands) struct ShiftResult {
     pub(in crate::commands) repaired: bool,
     pub(in crate::commands) fixed: bool,
     pub(in crate::commands) assistance: Assistance,
+    #[serde(default = "first_language")]
+    pub(in crate::commands) language: Language,
+    /// It is `None` if the shift doesn't ask for a diagnosis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(in crate::commands) diagnosed: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(in crate::commands) diagnosis: Option<StatedDiagnosis>,
+    #[serde(default)]
+    pub(in crate::commands) paged_ms: u64,
+    /// How many customers had been harmed by each second, up to the last of them.
+    #[serde(default)]
+    pub(in crate::commands) harm_by_second: Vec<u64>,
+    #[serde(default)]
+    pub(in crate::commands) harm_by_second_without_action: Vec<u64>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(in crate::commands) struct StatedDiagnosis {
+    pub(in crate::commands) causes: Vec<String>,
+    /// The commands that the learner pointed to.
+    pub(in crate::commands) evidence: Vec<String>,
+}
+
+/// A result without a language dates from when there was only one.
+const fn first_language() -> Language {
+    Language::JavaScript
 }
 
 impl Shift {
@@ -86,9 +119,13 @@ impl Shift {
         );
         let recorded = journal.assistance().context("the shift has not ended")?;
         let saw_answers_before_fix = claim.assistance.saw_answers_before_fix;
+        let scenario = Scenario::new(self.seed, journal.language)?;
         ensure!(
             claim.assistance == Assistance { saw_answers_before_fix, ..recorded }
-                && claim.cause == Cause::of(self.seed)?.title,
+                && claim.cause == scenario.title()
+                && claim.language == journal.language
+                && claim.diagnosed.is_some() == scenario.is_varied()
+                && claim.diagnosis == StatedDiagnosis::of(&journal),
             "the report does not match the shift's journal"
         );
         Ok(())
@@ -122,10 +159,19 @@ impl Shift {
             .with_context(|| format!("failed to read {}", name.display()))
     }
 
+    pub(super) fn scenario(&self) -> Result<Scenario> {
+        Scenario::new(self.seed, self.journal()?.language)
+    }
+
     /// Writes the shop's code and runbook, without overwriting anything.
-    pub(super) fn write_starter(&self) -> Result<()> {
-        Code::starter().0.iter().try_for_each(|(name, text)| self.write_new(name, text))?;
-        self.write_new(RUNBOOK, embedded(RUNBOOK)?)
+    pub(super) fn write_starter(&self, scenario: &Scenario) -> Result<()> {
+        let Code(mut files) = scenario.starter()?;
+        files.insert(RUNBOOK.into(), scenario.runbook()?);
+        if scenario.language == Language::Rust {
+            let for_editors = compiler::editor_files(self.seed)?;
+            files.extend(for_editors.into_iter().map(|(name, text)| (name.into(), text)));
+        }
+        files.iter().try_for_each(|(name, text)| self.write_new(name, text))
     }
 
     pub(super) fn write_new(&self, name: &str, text: &str) -> Result<()> {
@@ -136,8 +182,21 @@ impl Shift {
 
 impl ShiftResult {
     pub(in crate::commands) fn medals(&self) -> Vec<&'static str> {
-        let won = [self.mitigated, self.repaired, self.fixed];
+        let won = [self.diagnosed == Some(true), self.mitigated, self.repaired, self.fixed];
         MEDALS.into_iter().zip(won).filter_map(|(name, is_won)| is_won.then_some(name)).collect()
+    }
+
+    pub(in crate::commands) fn medals_available(&self) -> usize {
+        MEDALS.len() - usize::from(self.diagnosed.is_none())
+    }
+}
+
+impl StatedDiagnosis {
+    pub(super) fn of(journal: &Journal) -> Option<Self> {
+        let diagnosis = journal.diagnosis()?;
+        let entries = diagnosis.evidence.iter().filter_map(|at| journal.entries.get(*at));
+        let evidence = entries.filter_map(|entry| Some(entry.label()?.trim().to_owned()));
+        Some(Self { causes: diagnosis.causes.clone(), evidence: evidence.collect() })
     }
 }
 

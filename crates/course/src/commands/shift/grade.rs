@@ -1,22 +1,26 @@
 //! Grades a shift that has ended.
 //!
-//! The first two medals depend only on the journal, so their audits are cached while the learner
-//! works on the third. The cache is outside the lab, whose files may come from someone else.
+//! All medals but the last depend only on the journal, so their audits are cached while the learner
+//! works on the fix. The cache is outside the lab, whose files may come from someone else.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use anyhow::{Context, Result};
+use anyhow::{Result, ensure};
 use splitbrain_core::{Fingerprint, Validity};
 use splitbrain_judges::show::visible::plural;
 
 use super::audit::{Audit, Comparison, Grade};
 use super::cause::embedded_files;
 use super::code::Code;
-use super::directory::{self, RESULT, Shift, ShiftResult, TIMELINE};
+use super::directory::{
+    self, DIAGNOSED, FIXED, MITIGATED, REPAIRED, RESULT, Shift, ShiftResult, StatedDiagnosis,
+    TIMELINE,
+};
 use super::history::History;
 use super::journal::{Entry, Journal};
+use super::medal::Medal;
 use super::outage::Outage;
 use super::progress::Progress;
 use super::workspace::Workspace;
@@ -38,7 +42,7 @@ impl Shift {
         copy.is_some_and(|it| it.files == result.files && it != *result)
     }
 
-    /// Grades all three medals, and saves the result.
+    /// Grades every medal, and saves the result.
     pub(in crate::commands) fn grade(&self, stop: &AtomicBool) -> Result<ShiftResult> {
         Ok(self.check(stop)?.0)
     }
@@ -53,14 +57,19 @@ impl Shift {
         scratch: &Path,
         stop: &AtomicBool,
     ) -> Result<(Validity, String)> {
-        let (journal, workspace) = (self.journal()?, &Workspace::open(scratch, self.seed, stop)?);
-        let own = run(workspace, &journal.entries, REPLAYING)?.0;
-        let comparison = Comparison { own, without_action: run(workspace, &[], BASELINE)?.0 };
-        let medals = [claim.mitigated, claim.repaired].into_iter().zip(comparison.grades());
-        let mut grades = Vec::from_iter(medals.filter(|it| it.0).map(|it| it.1));
+        let journal = self.journal()?;
+        let workspace = &Workspace::open(scratch, self.scenario()?, stop)?;
+        let comparison = Comparison {
+            own: run(workspace, &journal.entries, REPLAYING)?.0,
+            without_action: run(workspace, &[], BASELINE)?.0,
+            harm_percent_max: workspace.scenario.harm_percent_max(),
+        };
+        let mut medals = Medal::live(&workspace.scenario, &journal, &comparison);
+        medals.retain(|medal| claim.medals().contains(&medal.name));
+        let mut grades = Vec::from_iter(medals.into_iter().map(|medal| medal.grade));
         if claim.fixed {
             let code = &Code::read(&self.directory)?;
-            grades.push(lasting_fix::grade(&Self::at(scratch, self.seed), workspace, code)?);
+            grades.push(lasting_fix::grade(&Self::at(scratch, self.seed), workspace, code, None)?);
         }
         for grade in &mut grades {
             let prefix = match grade.validity {
@@ -80,41 +89,79 @@ impl Shift {
         Ok(worst.map_or((Validity::Valid, harm), |it| (it.validity, it.reason)))
     }
 
-    pub(super) fn check(&self, stop: &AtomicBool) -> Result<(ShiftResult, [Grade; 3])> {
-        let (seed, journal) = (self.seed, consent::trusted_journal(self)?);
-        let mut assistance = journal.assistance().with_context(|| {
-            format!(
-                "shift {seed} is still going on; resume it and type 'end':\n  {}",
-                self.command("watch")
-            )
-        })?;
-        let workspace = &Workspace::open(&self.root, seed, stop)?;
-        let (code, comparison) = (Code::read(&self.directory)?, self.compare(workspace, &journal)?);
-        let [mitigation, repair] = comparison.grades();
-        let fix = lasting_fix::grade(self, workspace, &code)?;
-        assistance.saw_answers_before_fix |= History::update(&self.root, |history| {
-            let record = history.record(seed);
+    pub(super) fn check(&self, stop: &AtomicBool) -> Result<(ShiftResult, Vec<Medal>)> {
+        let (journal, workspace) = &self.open_ended(stop)?;
+        let code = Code::read(&self.directory)?;
+        let comparison = self.compare(workspace, journal)?;
+        let fix = lasting_fix::grade(self, workspace, &code, None)?;
+        let mut result = self.live_result(workspace, journal, &comparison)?;
+        result.files = directory::hash(journal, &code);
+        result.fixed = fix.is_won();
+        result.assistance.saw_answers_before_fix |= History::update(&self.root, |history| {
+            let record = history.record(self.seed);
             record.fixed_unaided |= fix.is_won() && !record.saw_answers;
-            history.assistance(seed).saw_answers_before_fix
+            history.assistance(self.seed).saw_answers_before_fix
         })?;
+        self.save_result(&result)?;
+        let mut medals = Medal::live(&workspace.scenario, journal, &comparison);
+        medals.push(Medal { name: FIXED, grade: fix });
+        Ok((result, medals))
+    }
+
+    /// Tests the learner's code in a single drill, which earns no medal.
+    pub(super) fn check_drill(&self, number: usize, stop: &AtomicBool) -> Result<Grade> {
+        let (_, workspace) = &self.open_ended(stop)?;
+        lasting_fix::grade(self, workspace, &Code::read(&self.directory)?, Some(number))
+    }
+
+    fn open_ended<'a>(&'a self, stop: &'a AtomicBool) -> Result<(Journal, Workspace<'a>)> {
+        let journal = consent::trusted_journal(self)?;
+        ensure!(
+            journal.assistance().is_some(),
+            "shift {} is still going on; resume it and type 'end':\n  {}",
+            self.seed,
+            self.command("watch")
+        );
+        Ok((journal, Workspace::open(&self.root, self.scenario()?, stop)?))
+    }
+
+    /// The result of a shift whose code has not been changed.
+    fn live_result(
+        &self,
+        workspace: &Workspace<'_>,
+        journal: &Journal,
+        comparison: &Comparison,
+    ) -> Result<ShiftResult> {
+        let scenario = &workspace.scenario;
+        let medals = Medal::live(scenario, journal, comparison);
+        let is_won =
+            |name| medals.iter().find(|medal| medal.name == name).map(|medal| medal.grade.is_won());
         let (paged_ms, page) = comparison.own.page.clone().unwrap_or_default();
-        let result = ShiftResult {
-            seed,
-            files: directory::hash(&journal, &code),
+        Ok(ShiftResult {
+            seed: self.seed,
+            files: directory::hash(journal, &scenario.starter()?),
             page,
-            cause: workspace.cause.title.clone(),
+            cause: scenario.title(),
             harmed: comparison.own.harmed(),
             harmed_without_action: comparison.without_action.harmed(),
             duration_ms: journal.entries.last().map_or(0, |it| it.at_ms.saturating_sub(paged_ms)),
-            mitigated: mitigation.is_won(),
-            repaired: repair.is_won(),
-            fixed: fix.is_won(),
-            assistance,
-        };
-        let json = serde_json::to_string_pretty(&result)? + "\n";
+            mitigated: is_won(MITIGATED) == Some(true),
+            repaired: is_won(REPAIRED) == Some(true),
+            fixed: false,
+            assistance: journal.assistance().unwrap_or_default(),
+            language: scenario.language,
+            diagnosed: is_won(DIAGNOSED),
+            diagnosis: StatedDiagnosis::of(journal),
+            paged_ms,
+            harm_by_second: comparison.own.harm_by_second(),
+            harm_by_second_without_action: comparison.without_action.harm_by_second(),
+        })
+    }
+
+    fn save_result(&self, result: &ShiftResult) -> Result<()> {
+        let json = serde_json::to_string_pretty(result)? + "\n";
         places::write(&consent::cache(self)?.join(RESULT), &json)?;
-        places::write(&self.directory.join(RESULT), json)?;
-        Ok((result, [mitigation, repair, fix]))
+        places::write(&self.directory.join(RESULT), json)
     }
 
     /// Runs the audits that are not cached, and writes the files for the post-mortem.
@@ -139,15 +186,19 @@ impl Shift {
         journal: &Journal,
         own: Audit,
     ) -> Result<Comparison> {
-        let empty = &Journal::new(self.seed)?;
+        let empty = &Journal::new(self.seed, journal.language)?;
         let without_action = match self.cached_audit(empty) {
             Some(audit) => audit,
             None => run(workspace, &[], BASELINE)?.0,
         };
         self.cache_audit(empty, &without_action)?;
-        let comparison = Comparison { own, without_action };
+        let harm_percent_max = workspace.scenario.harm_percent_max();
+        let comparison = Comparison { own, without_action, harm_percent_max };
+        if self.last_result().is_none() {
+            self.save_result(&self.live_result(workspace, journal, &comparison)?)?;
+        }
         History::update(&self.root, |it| it.record(self.seed).ended = true)?;
-        let timeline = screens::timeline_file(self, journal, &comparison);
+        let timeline = screens::timeline_file(&workspace.scenario, journal, &comparison);
         places::write(&self.directory.join(TIMELINE), timeline)?;
         self.write_new(postmortem::FILE, &postmortem::shift_template()).map(|()| comparison)
     }
@@ -184,7 +235,7 @@ impl Shift {
 /// Grades each number of harmed customers that is claimed.
 fn compare_harm(
     claim: &ShiftResult,
-    Comparison { own, without_action }: &Comparison,
+    Comparison { own, without_action, .. }: &Comparison,
 ) -> Vec<Grade> {
     let tolerance = without_action.harmed().unwrap_or(0) * TOLERANCE_PERCENT / 100;
     let compare = |claimed: u64, audit: &Audit| match audit.totals().map(|it| it.harmed) {

@@ -8,8 +8,9 @@ use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use splitbrain_judges::show::visible::plural;
 
-use super::cause;
+use super::seeds;
 use crate::commands::{foreign, places};
+use crate::shop::Language;
 
 const FILE: &str = "shifts/history.json";
 
@@ -18,6 +19,8 @@ const FILE: &str = "shifts/history.json";
 pub(super) struct History {
     /// The seed that was opened last.
     pub(super) current: Option<u64>,
+    /// The language of that shift.
+    pub(super) language: Option<Language>,
     seeds: BTreeMap<u64, Record>,
 }
 
@@ -81,10 +84,10 @@ impl History {
 
     pub(super) fn assistance(&self, seed: u64) -> Assistance {
         let own = self.seeds.get(&seed).copied().unwrap_or_default();
+        let causes = seeds::causes(seed);
         let knew_cause = self.seeds.iter().any(|(&other, record)| {
-            other != seed
-                && cause::number(other) == cause::number(seed)
-                && (record.ended || record.saw_answers)
+            let shares_cause = seeds::causes(other).iter().any(|cause| causes.contains(cause));
+            other != seed && shares_cause && (record.ended || record.saw_answers)
         });
         Assistance {
             attempt: own.attempts.max(1),
@@ -124,7 +127,7 @@ mod tests {
 
     #[test]
     fn the_answer_sheet_of_another_seed_with_the_same_cause_counts() {
-        let twin = (9..=16).find(|it| cause::number(*it) == cause::number(1)).unwrap();
+        let twin = (9..=16).find(|it| seeds::causes(*it) == seeds::causes(1)).unwrap();
         let mut history = History::default();
         history.record(twin).saw_answers = true;
         assert_eq!([(); 3].map(|()| history.take_hint(1, 2)), [1, 2, 2]);

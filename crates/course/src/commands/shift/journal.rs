@@ -11,7 +11,10 @@ use splitbrain_core::quantity;
 use splitbrain_judges::show::visible::shown;
 
 use super::code::Code;
+use super::diagnosis::{CAUSES_MAX, Diagnosis, EVIDENCE_MAX};
 use super::history::Assistance;
+use super::seeds;
+use crate::shop::Language;
 
 /// The machines that the learner may restart.
 pub(super) const MACHINES: [&str; 7] =
@@ -20,7 +23,8 @@ pub(super) const WAIT_SECONDS_MAX: u64 = 90;
 pub(super) const TEXT_BYTES_MAX: usize = 64 << 10;
 
 const FORMAT: &str = "splitbrain-shift";
-const VERSION: u64 = 1;
+/// Version 2 adds the language and the diagnosis. A shift that needs neither uses version 1.
+const VERSION: u64 = 2;
 const BYTES_MAX: usize = 16 << 20;
 const ENTRIES_MAX: usize = 10_000;
 /// Enough for an entry's time, and for the entry that ends the shift.
@@ -30,6 +34,7 @@ const RESERVED_BYTES: usize = 1 << 10;
 pub(super) struct Journal {
     /// The complete lines of the file.
     pub(super) text: String,
+    pub(super) language: Language,
     pub(super) entries: Vec<Entry>,
 }
 
@@ -38,6 +43,8 @@ struct Header {
     format: String,
     version: u64,
     seed: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    language: Option<Language>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -93,13 +100,19 @@ pub(super) enum Action {
     Failover,
     End {
         assistance: Assistance,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        diagnosis: Option<Diagnosis>,
     },
 }
 
 impl Journal {
-    pub(super) fn new(seed: u64) -> Result<Self> {
-        let header = Header { format: FORMAT.into(), version: VERSION, seed };
-        Ok(Self { text: serde_json::to_string(&header)? + "\n", entries: Vec::new() })
+    pub(super) fn new(seed: u64, language: Language) -> Result<Self> {
+        let mut header = Header { format: FORMAT.into(), version: 1, seed, language: None };
+        if language == Language::Rust || seeds::is_varied(seed) {
+            header.version = VERSION;
+            header.language = Some(language);
+        }
+        Ok(Self { text: serde_json::to_string(&header)? + "\n", language, entries: Vec::new() })
     }
 
     pub(super) fn parse(bytes: &[u8], seed: u64) -> Result<Self> {
@@ -110,12 +123,12 @@ impl Journal {
         let header =
             header.filter(|it| it.format == FORMAT).context("it is not a shift journal")?;
         ensure!(
-            header.version == VERSION,
-            "it has version {}, but this splitbrain reads version {VERSION}; upgrade splitbrain",
+            (1..=VERSION).contains(&header.version),
+            "it has version {}, but this splitbrain reads up to {VERSION}; upgrade splitbrain",
             header.version
         );
         ensure!(header.seed == seed, "it belongs to seed {}", header.seed);
-        let mut journal = Self::new(seed)?;
+        let mut journal = Self::new(seed, header.language.unwrap_or(Language::JavaScript))?;
         for (number, line) in (2..).zip(lines) {
             // The error may quote the file, which must not control the terminal.
             serde_json::from_str(line)
@@ -156,7 +169,14 @@ impl Journal {
     /// Returns `None` until the shift has ended.
     pub(super) fn assistance(&self) -> Option<Assistance> {
         match self.entries.last()?.action {
-            Action::End { assistance } => Some(assistance),
+            Action::End { assistance, .. } => Some(assistance),
+            _ => None,
+        }
+    }
+
+    pub(super) fn diagnosis(&self) -> Option<&Diagnosis> {
+        match &self.entries.last()?.action {
+            Action::End { diagnosis, .. } => diagnosis.as_ref(),
             _ => None,
         }
     }
@@ -178,6 +198,18 @@ impl Action {
     /// Whether it involves the running shop, rather than only what was recorded about it.
     pub(super) const fn takes_time(&self) -> bool {
         self.is_intervention() || matches!(self, Self::Wait { .. } | Self::Input { .. })
+    }
+
+    /// Whether it prints something that could be evidence.
+    pub(super) const fn has_output(&self) -> bool {
+        matches!(
+            self,
+            Self::Status
+                | Self::Logs { .. }
+                | Self::Traces { .. }
+                | Self::Shell { .. }
+                | Self::Input { .. }
+        )
     }
 
     pub(super) const fn is_intervention(&self) -> bool {
@@ -233,6 +265,14 @@ impl Action {
                 "restart needs one of these: {}",
                 MACHINES.join(", ")
             ),
+            Self::End { diagnosis: Some(Diagnosis { causes, evidence }), .. } => {
+                ensure!(
+                    causes.len() <= CAUSES_MAX && evidence.len() <= EVIDENCE_MAX,
+                    "the diagnosis is too long"
+                );
+                let is_printable = |cause: &String| shown(cause, 100) == *cause;
+                ensure!(causes.iter().all(is_printable), "the diagnosis names an unknown cause");
+            }
             _ => {}
         }
         Ok(())
@@ -248,7 +288,7 @@ mod tests {
     const HEADER: &str = "{\"format\":\"splitbrain-shift\",\"version\":1,\"seed\":7}\n";
 
     fn random_journal(rng: &mut Rng) -> Journal {
-        let mut journal = Journal::new(7).unwrap();
+        let mut journal = Journal::new(7, Language::JavaScript).unwrap();
         for at_ms in 0..rng.below(12) {
             let pieces = ["psql", " ", "\n", "\r\n", "\"", "\\", "é", "💥", "\x1b[2J", "}"];
             let text: String = (0..rng.below(9)).map(|_| *rng.pick(&pieces)).collect();
@@ -297,7 +337,7 @@ mod tests {
         let long = format!(r#""shell","command":"{}""#, "x".repeat(TEXT_BYTES_MAX + 1));
         for (text, expected) in [
             (String::new(), "not a shift journal"),
-            (HEADER.replace('1', "2"), "upgrade splitbrain"),
+            (HEADER.replace('1', "3"), "upgrade splitbrain"),
             (HEADER.replace('7', "8"), "belongs to seed 8"),
             (" ".repeat(BYTES_MAX + 1), "larger than 16 MB"),
             (journal(r#""files","files":{"a/../../b.js":""}"#, 1), "line 2: invalid file name"),

@@ -3,6 +3,7 @@
 //! The prompt and replays share this code, so that they send the simulator the same requests. The
 //! times below are therefore part of the journal's format.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
 
@@ -13,10 +14,12 @@ use splitbrain_judges::show::visible::listed;
 use super::audit::Audit;
 use super::cause::embedded;
 use super::code::Code;
+use super::compiler::Rejection;
+use super::diagnosis::clues_in;
 use super::journal::{Action, Entry};
 use super::progress::{Progress, clock};
 use super::simulation::Simulation;
-use super::workspace::Workspace;
+use super::workspace::{Trial, Workspace};
 use crate::commands::foreign::printable;
 use crate::commands::shop::Monitor;
 use crate::commands::shop_files::SYSTEM;
@@ -46,6 +49,10 @@ pub(super) struct Outage<'a> {
     pub(super) files: Code,
     /// The name of the program that is waiting for input, if any.
     pub(super) reader: Option<String>,
+    /// The clues in the output of each action so far.
+    clues: Vec<BTreeSet<String>>,
+    /// The code that the shop started with.
+    original: Code,
     /// The deploys that can be rolled back, oldest first.
     releases: Vec<Code>,
     /// The number of copies of the code that were written, and the one that the shell uses.
@@ -57,8 +64,13 @@ pub(super) struct Outage<'a> {
 impl<'a> Outage<'a> {
     /// Runs the shop until the pager fires.
     pub(super) fn start(workspace: &'a Workspace<'a>, progress: &Progress) -> Result<Self> {
-        let faults = &workspace.cause.faults;
-        let mut outage = Self::launch(workspace, 0, faults, Code::starter(), progress)?;
+        let scenario = &workspace.scenario;
+        let code = scenario.starter()?;
+        let mut outage = Self::launch(workspace, Trial::Shift, &scenario.faults(), code, progress)?;
+        if let Some(decoy) = &scenario.decoy {
+            let message = format!("Today's release is live. It {}.", decoy.note);
+            outage.monitor.alert(0, "deploy", &message);
+        }
         outage.run_until("page: ", |it| it.page.is_some(), progress)?;
         let last = outage.monitor.lines_of(CUSTOMER).last().map_or("", |it| it.1);
         ensure!(outage.audit.page.is_some(), "the pager never fired; last output: {last:?}");
@@ -68,20 +80,22 @@ impl<'a> Outage<'a> {
 
     pub(super) fn launch(
         workspace: &'a Workspace<'a>,
-        drill: usize,
+        trial: Trial,
         faults: &[Value],
         files: Code,
         progress: &Progress,
     ) -> Result<Self> {
-        let system = workspace.prepare(embedded(SYSTEM)?, drill, &files)?;
+        let system = workspace.prepare(embedded(SYSTEM)?, trial, &files)?;
         let shell_directory = String::from("copies/0");
         files.write(&workspace.directory.join(&shell_directory))?;
         Ok(Self {
             workspace,
             simulation: Simulation::start(workspace, &system, faults, progress)?,
-            monitor: Monitor::new(&format!("Shift {}", workspace.seed)),
+            monitor: Monitor::new(&format!("Shift {}", workspace.scenario.seed)),
             audit: Audit::default(),
             alerts: Vec::new(),
+            clues: Vec::new(),
+            original: files.clone(),
             files,
             reader: None,
             releases: Vec::new(),
@@ -120,6 +134,16 @@ impl<'a> Outage<'a> {
 
     /// Returns the action's output. An action that the shop rejects is not an error.
     pub(super) fn apply(&mut self, action: &Action, should_stop: ShouldStop<'_>) -> Result<String> {
+        let output = self.perform(action, should_stop)?;
+        self.clues.push(clues_in(&self.workspace.scenario, &output));
+        if let Action::End { diagnosis: Some(diagnosis), .. } = action {
+            let evidence = diagnosis.evidence.iter().filter_map(|at| self.clues.get(*at));
+            self.audit.clues = evidence.flatten().cloned().collect();
+        }
+        Ok(output)
+    }
+
+    fn perform(&mut self, action: &Action, should_stop: ShouldStop<'_>) -> Result<String> {
         if action.takes_time() && self.is_over() {
             self.reader = None;
             return Ok("It is too late for that.\n".into());
@@ -172,7 +196,7 @@ impl<'a> Outage<'a> {
 
     /// The code that is running now.
     pub(super) fn release(&self) -> Code {
-        self.releases.last().cloned().unwrap_or_else(Code::starter)
+        self.releases.last().unwrap_or(&self.original).clone()
     }
 
     fn run_until(
@@ -263,7 +287,7 @@ impl<'a> Outage<'a> {
     }
 
     fn roll_back(&mut self) -> Result<String> {
-        let previous = Code::previous()?;
+        let previous = self.workspace.scenario.previous()?;
         match &self.releases[..] {
             [] => Ok(format!("Going back to the previous release.\n{}", self.switch_to(previous)?)),
             [only] if *only == previous => {
@@ -277,16 +301,22 @@ impl<'a> Outage<'a> {
     }
 
     fn switch_to(&mut self, code: Code) -> Result<String> {
-        let (machines, directory) = (["app", "worker"], self.write_copy(&code)?);
+        let machines = ["app", "worker"];
+        let directory = self.new_directory();
+        let path = self.workspace.directory.join(&directory);
+        if let Some(Rejection(errors)) = self.workspace.release(&code, &path)? {
+            return Ok(format!("error: the release doesn't compile:\n{errors}\n"));
+        }
         self.releases.push(code);
         self.operate(&json!({ "op": "deploy", "machines": machines, "directory": directory }))
     }
 
     /// Gives the shell the learner's latest files, and keeps those that its commands created.
     fn update_files(&mut self, files: &Code) -> Result<()> {
-        let directory = self.write_copy(files)?;
+        let directory = self.new_directory();
         let [old, new] =
             [&self.shell_directory, &directory].map(|it| self.workspace.directory.join(it));
+        files.write(&new)?;
         for entry in fs::read_dir(old).into_iter().flatten().flatten() {
             let name = entry.file_name();
             let is_in = |code: &Code| code.0.contains_key(&*name.to_string_lossy());
@@ -300,10 +330,9 @@ impl<'a> Outage<'a> {
     }
 
     /// The simulator requires that files don't change under it, so every copy is a new directory.
-    fn write_copy(&mut self, code: &Code) -> Result<String> {
+    fn new_directory(&mut self) -> String {
         self.copies += 1;
-        let directory = format!("copies/{}", self.copies);
-        code.write(&self.workspace.directory.join(&directory)).map(|()| directory)
+        format!("copies/{}", self.copies)
     }
 
     fn operate(&mut self, request: &Value) -> Result<String> {

@@ -11,18 +11,21 @@ use anyhow::{Result, bail, ensure};
 use splitbrain_judges::show::visible::{listed, shown};
 use splitbrain_lab::{runs, write_out};
 
-use super::cause::embedded;
 use super::code::Code;
 use super::consent::{self, Recorder};
-use super::directory::{RUNBOOK, Shift};
+use super::diagnosis::Diagnosis;
+use super::directory::Shift;
 use super::history::History;
 use super::input::{Input, Line};
 use super::journal::{Action, Entry, Journal, TEXT_BYTES_MAX};
 use super::outage::Outage;
 use super::progress::{Progress, clock};
+use super::questions::{self, Answer};
+use super::scenario::Scenario;
 use super::screens::{self, print};
 use super::syntax::{self, Command, HELP};
 use super::workspace::Workspace;
+use crate::shop::Language;
 
 /// Opens a run's page, and returns its address and whether there is a browser.
 type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
@@ -39,16 +42,24 @@ struct Prompt<'a> {
     browser: Option<(PathBuf, OpenPage)>,
 }
 
-pub(super) fn watch(shift: &Shift, serve_pages: ServePages, stop: &AtomicBool) -> Result<()> {
+pub(super) fn watch(
+    shift: &Shift,
+    language: Language,
+    serve_pages: ServePages,
+    stop: &AtomicBool,
+) -> Result<()> {
     // Nothing is installed or run for a journal that the user has not accepted.
     let read_journal = || shift.is_started().then(|| consent::trusted_journal(shift)).transpose();
     read_journal()?;
-    let workspace = &Workspace::open(&shift.root, shift.seed, stop)?;
-    let journal = read_journal()?.unwrap_or(Journal::new(shift.seed)?);
-    History::update(&shift.root, |it| it.current = Some(shift.seed))?;
+    let workspace = &Workspace::open(&shift.root, Scenario::new(shift.seed, language)?, stop)?;
+    let journal = read_journal()?.unwrap_or(Journal::new(shift.seed, language)?);
+    History::update(&shift.root, |history| {
+        history.current = Some(shift.seed);
+        history.language = Some(language);
+    })?;
     if journal.assistance().is_some() {
         let comparison = shift.compare(workspace, &journal)?;
-        return print(&screens::debrief(shift, &workspace.cause, &journal, &comparison));
+        return print(&screens::debrief(shift, &workspace.scenario, &journal, &comparison));
     }
     let is_new = !shift.is_started();
     let progress = Progress::new(if is_new { "Starting the shop" } else { "Resuming your shift" });
@@ -56,7 +67,7 @@ pub(super) fn watch(shift: &Shift, serve_pages: ServePages, stop: &AtomicBool) -
     outage.replay_all(&journal.entries, &progress)?;
     drop(progress);
     if is_new {
-        shift.write_starter()?;
+        shift.write_starter(&workspace.scenario)?;
         History::update(&shift.root, |history| {
             let record = history.record(shift.seed);
             record.attempts = record.attempts.saturating_add(1);
@@ -66,7 +77,7 @@ pub(super) fn watch(shift: &Shift, serve_pages: ServePages, stop: &AtomicBool) -
     // The label of a command with several lines cannot be run.
     let input = Input::new(typed.filter(|it| !it.contains("\\n")).collect(), stop);
     let recorder = Recorder::open(shift, journal)?;
-    print(&screens::welcome(shift, &outage.audit, &recorder.journal))?;
+    print(&screens::welcome(shift, &workspace.scenario, &outage.audit, &recorder.journal))?;
     if outage.audit.has_diverged {
         print(screens::DIVERGED)?;
     }
@@ -82,8 +93,12 @@ impl Prompt<'_> {
             }
             match self.read()? {
                 Command::Quit => break,
-                Command::End if self.confirm_end()? => return self.end(),
-                Command::End | Command::Nothing => {}
+                Command::End => match self.confirm_end()? {
+                    Answer::Given(diagnosis) => return self.end(Some(diagnosis)),
+                    Answer::Skipped => return self.end(None),
+                    Answer::Back => {}
+                },
+                Command::Nothing => {}
                 Command::Act(action) => self.act(action)?,
                 Command::Edit(file) => self.edit(&file).or_else(|why| report(&why))?,
                 Command::Help => write_out(HELP)?,
@@ -141,7 +156,10 @@ impl Prompt<'_> {
     fn act(&mut self, action: Action) -> Result<()> {
         let files = match self.edited_files(&action) {
             Ok(files) => files.map(|files| Action::Files { files }),
-            Err(why) => return report(&why),
+            Err(why) => {
+                self.clear_interrupt();
+                return report(&why);
+            }
         };
         let had_reader = self.outage.reader.is_some();
         for action in files.into_iter().chain([action]) {
@@ -160,6 +178,10 @@ impl Prompt<'_> {
 
     /// The learner's files, if the action uses them and they have changed.
     fn edited_files(&self, action: &Action) -> Result<Option<Code>> {
+        if *action == Action::Rollback {
+            // Compiling may be interrupted, so it has to happen before the action is under way.
+            self.workspace.build_error(&self.workspace.scenario.previous()?)?;
+        }
         if !matches!(action, Action::Deploy | Action::Shell { .. }) {
             return Ok(None);
         }
@@ -170,8 +192,8 @@ impl Prompt<'_> {
                 "this code is already deployed; edit the files in {}/ first",
                 self.shift.home().display()
             );
-            if let Some(error) = self.workspace.syntax_error(&files)? {
-                bail!("nothing was deployed, because of a syntax error in {error}");
+            if let Some(error) = self.workspace.build_error(&files)? {
+                bail!("nothing was deployed, because your code has an error:\n\n{error}");
             }
         }
         Ok(Some(files).filter(|it| *it != self.outage.files))
@@ -203,15 +225,15 @@ impl Prompt<'_> {
     }
 
     fn hint(&mut self) -> Result<()> {
-        let (shift, cause) = (self.shift, &self.workspace.cause);
-        let number =
-            History::update(&shift.root, |it| it.take_hint(shift.seed, cause.hints.len()))?;
+        let shift = self.shift;
+        let hints = self.workspace.scenario.hints();
+        let number = History::update(&shift.root, |it| it.take_hint(shift.seed, hints.len()))?;
         self.act(Action::Hint { number })?;
-        print(&screens::hints(shift, cause, number))
+        print(&screens::hints(shift, &hints, number))
     }
 
     fn runbook(&self) -> Result<()> {
-        let text = screens::plain_text(embedded(RUNBOOK)?);
+        let text = screens::plain_text(&self.workspace.scenario.runbook()?);
         let file = self.workspace.directory.with_extension("runbook");
         std::fs::write(&file, &text)?;
         let pager = "${PAGER:-less -FX -Ps'Space for more, q to go back'}";
@@ -257,19 +279,28 @@ impl Prompt<'_> {
         print(&format!("The dashboard updates after each command:\n  {}\n", open(run).0))
     }
 
-    fn confirm_end(&mut self) -> Result<bool> {
-        if !self.input.is_terminal() || self.outage.is_over() {
-            return Ok(true);
+    fn confirm_end(&mut self) -> Result<Answer<Diagnosis>> {
+        if self.input.is_terminal() && !self.outage.is_over() {
+            print(
+                "After this, you can still fix the code, but not stop the harm or repair data.\n",
+            )?;
+            let question = format!("End the shift at {}? [y/N] ", clock(self.outage.now_ms()));
+            let answer = self.input.read(&question)?;
+            if !matches!(answer, Line::Text(text) if text.starts_with(['y', 'Y'])) {
+                return Ok(Answer::Back);
+            }
         }
-        print("After this, you can still fix the code, but not stop the harm or repair data.\n")?;
-        let question = format!("End the shift at {}? [y/N] ", clock(self.outage.now_ms()));
-        Ok(matches!(self.input.read(&question)?, Line::Text(it) if it.starts_with(['y', 'Y'])))
+        let scenario = &self.workspace.scenario;
+        if !scenario.is_varied() {
+            return Ok(Answer::Skipped);
+        }
+        questions::ask(&mut self.input, scenario, &self.recorder.journal)
     }
 
-    fn end(mut self) -> Result<()> {
+    fn end(mut self, diagnosis: Option<Diagnosis>) -> Result<()> {
         let Self { shift, workspace, .. } = self;
         let assistance = History::read(&shift.root)?.assistance(shift.seed);
-        self.perform(Action::End { assistance })?;
+        self.perform(Action::End { assistance, diagnosis })?;
         let journal = &self.recorder.journal;
         let (audit, mut monitor) = self.outage.hand_over(&Progress::new("Auditing the orders"))?;
         if let Some((run, _)) = &self.browser {
@@ -277,7 +308,7 @@ impl Prompt<'_> {
         }
         shift.save_run(journal, &audit, &monitor)?;
         let comparison = shift.compare_audit(workspace, journal, audit)?;
-        print(&screens::debrief(shift, &workspace.cause, journal, &comparison))
+        print(&screens::debrief(shift, &workspace.scenario, journal, &comparison))
     }
 }
 

@@ -4,16 +4,18 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use anyhow::Result;
-use splitbrain_core::Validity;
 use splitbrain_judges::show::visible::{plural, shown};
 use splitbrain_lab::write_out;
 
-use super::audit::{Audit, Comparison, Grade};
-use super::cause::Cause;
-use super::directory::{MEDALS, Shift, ShiftResult, TIMELINE};
-use super::journal::{Action, Journal};
+use super::audit::{Audit, Comparison};
+use super::checklist::Checklist;
+use super::directory::{DIAGNOSED, MEDALS, Shift, ShiftResult, TIMELINE};
+use super::journal::Journal;
+use super::medal::Medal;
 use super::outage::Outage;
 use super::progress::clock;
+use super::scenario::Scenario;
+use super::seeds;
 use crate::commands::paths::GO_ON_CALL;
 use crate::commands::postmortem::{self, FILE as POSTMORTEM};
 use crate::commands::{fold, page_columns};
@@ -35,7 +37,7 @@ pub(in crate::commands) fn invitation(root: &Path) -> String {
 
 /// The section for `progress`.
 pub(in crate::commands) fn overview(root: &Path) -> String {
-    let mut text = format!("\n  On-call shifts ({}): splitbrain watch shift\n", MEDALS.join(", "));
+    let mut text = format!("\n  Shifts ({}): splitbrain watch shift\n", MEDALS.join(", "));
     for shift in Shift::all(root) {
         let (star, state) = match shift.graded() {
             Some(result) => ('*', shown(&result.assistance.to_string(), 52)),
@@ -43,8 +45,10 @@ pub(in crate::commands) fn overview(root: &Path) -> String {
             None => ('o', format!("paused: {}", shift.command("watch"))),
         };
         let won = shift.last_result().map(|it| it.medals()).unwrap_or_default();
-        let stars = String::from_iter(MEDALS.map(|it| if won.contains(&it) { star } else { '.' }));
-        _ = writeln!(text, "  {stars}  shift {:<14} {state}", shift.seed);
+        let offered =
+            MEDALS.iter().filter(|name| seeds::is_varied(shift.seed) || **name != DIAGNOSED);
+        let stars = String::from_iter(offered.map(|it| if won.contains(it) { star } else { '.' }));
+        _ = writeln!(text, "  {stars:<4} shift {:<14} {state}", shift.seed);
     }
     text
 }
@@ -78,7 +82,12 @@ pub(super) fn prompt(outage: &Outage<'_>) -> String {
     format!("[{}, {} harmed] > ", clock(outage.now_ms()), outage.audit.harmed_so_far)
 }
 
-pub(super) fn welcome(shift: &Shift, audit: &Audit, journal: &Journal) -> String {
+pub(super) fn welcome(
+    shift: &Shift,
+    scenario: &Scenario,
+    audit: &Audit,
+    journal: &Journal,
+) -> String {
     let (seed, home) = (shift.seed, shift.home());
     let page = audit.page.as_ref().map_or("", |it| &it.1);
     if !journal.entries.is_empty() {
@@ -88,6 +97,11 @@ pub(super) fn welcome(shift: &Shift, audit: &Audit, journal: &Journal) -> String
             latest(&journal.timeline(), "type 'timeline'")
         );
     }
+    let second = if scenario.is_varied() {
+        "Repair any damaged orders. Then type 'end', and name the cause."
+    } else {
+        "Repair any orders that it damaged, and then type 'end'."
+    };
     format!(
         "\
 Shift {seed}: you are on call for a web shop, and your pager just went off.
@@ -95,8 +109,8 @@ Shift {seed}: you are on call for a web shop, and your pager just went off.
   {page}
 
   1. Find out what is wrong, and stop it from harming more customers.
-  2. Repair any orders that it damaged, and then type 'end'.
-  3. Fix the code in {}/ so that it can't happen again, now or afterwards.
+  2. {second}
+  3. Fix the code in {}/ so that it can't happen again, now or later.
 
 Take your time: the shop's clock only moves when you act or type 'wait'.
 You have until it reaches 90 s. Everything is saved, so you can 'quit' any time.
@@ -121,9 +135,9 @@ pub(super) fn alerts(alerts: &[String]) -> String {
 }
 
 /// The first `count` hints.
-pub(super) fn hints(shift: &Shift, cause: &Cause, count: usize) -> String {
-    let (mut text, all) = (String::new(), cause.hints.len());
-    for (number, hint) in (1..=count).zip(&cause.hints) {
+pub(super) fn hints(shift: &Shift, hints: &[String], count: usize) -> String {
+    let (mut text, all) = (String::new(), hints.len());
+    for (number, hint) in (1..=count).zip(hints) {
         _ = writeln!(text, "Hint {number} of {all}\n  {}", paragraph(hint));
     }
     if count == all {
@@ -133,30 +147,8 @@ pub(super) fn hints(shift: &Shift, cause: &Cause, count: usize) -> String {
     text
 }
 
-pub(super) fn requirement(cause: &Cause) -> String {
-    format!("The fix: {}\n", paragraph(&cause.requirement))
-}
-
-pub(super) fn answer_sheet(seed: u64, cause: &Cause) -> String {
-    let Cause { title, answers, actions, lesson, .. } = cause;
-    let wrap = |text: &str| fold::fold(&format!("  {}\n", paragraph(text)), page_columns());
-    let mut text = format!("Answer sheet for shift {seed}\n{}", wrap(title));
-    let sections: [(_, _, &[String]); 6] = [
-        ("Cause", &answers.cause, &[]),
-        ("How to find it", &answers.diagnosis, &[]),
-        ("How to stop the harm", &answers.mitigation, &actions.mitigate),
-        ("What makes it worse", &answers.harmful, &actions.harmful),
-        ("How to repair the data", &answers.repair, &actions.repair),
-        ("The lasting fix", &answers.fix, &[]),
-    ];
-    for (heading, answer, commands) in sections {
-        _ = write!(text, "\n{heading}\n{}", wrap(answer));
-        // Commands are not wrapped, so that they can be pasted.
-        text.extend(commands.iter().map(|it| format!("    {}\n", it.trim())));
-    }
-    text += "\nHints to give\n";
-    text.extend((1..).zip(&cause.hints).map(|(number, it)| wrap(&format!("{number}. {it}"))));
-    text + &format!("\nBackground: splitbrain view {lesson}\n")
+pub(super) fn requirement(scenario: &Scenario) -> String {
+    format!("What your fix has to do:\n{}", Checklist::new(scenario).render())
 }
 
 /// The page and every action.
@@ -165,8 +157,12 @@ pub(super) fn timeline(audit: &Audit, journal: &Journal) -> String {
     page.chain(journal.timeline()).map(|(at_ms, text)| row(at_ms, &text)).collect()
 }
 
-pub(super) fn timeline_file(shift: &Shift, journal: &Journal, comparison: &Comparison) -> String {
-    let mut text = format!("# Timeline of shift {}\n\n", shift.seed);
+pub(super) fn timeline_file(
+    scenario: &Scenario,
+    journal: &Journal,
+    comparison: &Comparison,
+) -> String {
+    let mut text = format!("# Timeline of shift {}\n\n", scenario.seed);
     for grade in comparison.grades() {
         _ = writeln!(text, "- {}", grade.reason.lines().next().unwrap_or_default());
     }
@@ -178,27 +174,21 @@ pub(super) fn timeline_file(shift: &Shift, journal: &Journal, comparison: &Compa
 
 pub(super) fn debrief(
     shift: &Shift,
-    cause: &Cause,
+    scenario: &Scenario,
     journal: &Journal,
     comparison: &Comparison,
 ) -> String {
-    let actions = journal
-        .entries
-        .iter()
-        .filter(|it| it.action.takes_time() || matches!(it.action, Action::End { .. }));
-    let actions = Vec::from_iter(actions.filter_map(|it| Some((it.at_ms, it.label()?))));
+    let assistance = journal.assistance().unwrap_or_default();
+    let mut text = format!("\nShift {} is over ({assistance}).\n\n", shift.seed);
+    text.extend(Medal::live(scenario, journal, comparison).iter().map(Medal::render));
+    for cause in &scenario.causes {
+        _ = writeln!(text, "\nThe cause: {}\n{}", cause.title, paragraph(&cause.answers.cause));
+    }
     let home = shift.home();
     format!(
-        "Shift {} is over ({}).\n{}\n{}\nThe cause: {}\n{}\n{}\n\
-         Next, fix the code in {home}/ and run: {}\n\
-         Then fill in {home}/{POSTMORTEM}, using {TIMELINE} and evidence/.\n",
-        shift.seed,
-        journal.assistance().unwrap_or_default(),
-        latest(&actions, &format!("see {}", home.join(TIMELINE).display())),
-        medals(&comparison.grades()),
-        cause.title,
-        paragraph(&cause.answers.cause),
-        requirement(cause),
+        "{text}\n{}\nFix the code in {home}/ and run: {}\n\
+         Then fill in {POSTMORTEM} there, using {TIMELINE} and evidence/.\n",
+        requirement(scenario),
         shift.command("check"),
         home = home.display(),
     )
@@ -206,50 +196,30 @@ pub(super) fn debrief(
 
 pub(super) fn verdict(
     shift: &Shift,
-    cause: &Cause,
+    scenario: &Scenario,
     result: &ShiftResult,
-    grades: &[Grade; 3],
+    medals: &[Medal],
 ) -> String {
-    let (home, details) = (shift.home(), &grades[2].details);
-    let mut text = format!(
-        "Shift {}: {}\n({})\n\n{}\n",
-        shift.seed,
-        cause.title,
-        result.assistance,
-        medals(grades)
-    );
-    if !details.is_empty() {
-        _ = writeln!(text, "{details}");
+    let mut text = format!("Shift {}: {}\n({})\n\n", shift.seed, result.cause, result.assistance);
+    text.extend(medals.iter().map(Medal::render));
+    text.push('\n');
+    for medal in medals.iter().filter(|medal| !medal.grade.details.is_empty()) {
+        _ = writeln!(text, "{}", medal.grade.details);
     }
     let mut steps = Vec::new();
     if result.fixed {
-        text.extend(postmortem::advice(&shift.root, &home.join(POSTMORTEM)));
+        text.extend(postmortem::advice(&shift.root, &shift.home().join(POSTMORTEM)));
         steps.push(("Update your portfolio", "splitbrain report".into()));
         steps.push(("Take another shift", "splitbrain watch shift".into()));
     } else {
-        _ = writeln!(text, "{}", requirement(cause));
         steps.push(("Edit the code, then run", shift.command("check")));
-        steps.push(("Read the background", format!("splitbrain view {}", cause.lesson)));
+        let lesson = &scenario.causes[0].lesson;
+        steps.push(("Read the background", format!("splitbrain view {lesson}")));
     }
     if !result.mitigated || !result.repaired {
         steps.push(("Try this outage again", shift.command("reset")));
     }
     text.extend(steps.iter().map(|(step, command)| format!("  {step:<26}{command}\n")));
-    text
-}
-
-pub(super) fn medals(grades: &[Grade]) -> String {
-    let mut text = String::new();
-    for (name, grade) in MEDALS.iter().zip(grades) {
-        let mut label = match grade.validity {
-            Validity::Valid => format!("✓ {name}"),
-            Validity::Invalid => format!("✗ {name}"),
-            Validity::Unknown => format!("? {name}"),
-        };
-        for line in grade.reason.lines() {
-            text += &fold::row(&std::mem::take(&mut label), line, 15, page_columns());
-        }
-    }
     text
 }
 

@@ -40,7 +40,7 @@ impl Simulation {
         progress: &Progress,
     ) -> Result<Self> {
         let [scenario, log] = ["json", "log"].map(|it| workspace.directory.with_extension(it));
-        let settings = json!({ "seed": workspace.seed, "faults": faults, "live": true });
+        let settings = json!({ "seed": workspace.scenario.seed, "faults": faults, "live": true });
         places::write(&scenario, settings.to_string())?;
         let mut command = Command::new(std::env::current_exe()?);
         command.current_dir(workspace.root).arg("sim").arg(system);

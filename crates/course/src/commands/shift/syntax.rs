@@ -56,7 +56,7 @@ pub(super) fn parse(line: &str) -> Result<Command> {
         _ if line.is_empty() || line.starts_with('#') => return Ok(Command::Nothing),
         "help" | "?" => return Ok(Command::Help),
         "edit" if rest.contains('/') || rest.starts_with(['.', '-', '+']) => {
-            bail!("give the name of a file in this shift, as in 'edit orders.js'")
+            bail!("give the name of a file in this shift, as in 'edit schema.sql'")
         }
         "edit" => return Ok(Command::Edit(rest.into())),
         "status" => Command::Act(Action::Status),

@@ -21,6 +21,7 @@ use crate::shop::{Language, SHOP};
 /// program, and its packages for apt and for Homebrew.
 const PYTHON: [&str; 4] = ["python3", "Python", "python3", "python"];
 const NODE: [&str; 4] = ["node", "Node.js 20 or later", "nodejs npm", "node"];
+const CARGO: [&str; 4] = ["cargo", "Rust", "rustup", "rustup"];
 const CURL: [&str; 4] = ["curl"; 4];
 const NPM: [&str; 4] = ["npm", "npm", "npm", "node"];
 
@@ -120,8 +121,9 @@ pub(in crate::commands) fn install_packages(
     Ok(failure)
 }
 
-pub(in crate::commands) fn missing_shift_tool() -> Option<Outcome> {
-    [NODE, PYTHON, CURL].into_iter().find_map(missing)
+pub(in crate::commands) fn missing_shift_tool(language: Language) -> Option<Outcome> {
+    let toolchain = if language == Language::Rust { CARGO } else { NODE };
+    [toolchain, PYTHON, CURL].into_iter().find_map(missing)
 }
 
 /// Runs a command. If it fails, `failed` gets what it has printed.

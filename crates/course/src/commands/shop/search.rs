@@ -22,7 +22,7 @@ pub(in crate::commands) struct Search<'a> {
 
 #[derive(PartialEq, Eq, Debug)]
 pub(in crate::commands) enum SearchResult {
-    /// No check failed. The notes name the tolerated races and the overlaps that were not tried.
+    /// No check failed. The notes name the races that are tolerated or suspected.
     Passed(Vec<String>),
     Failed(Failure),
     Inconclusive(String),
@@ -81,14 +81,10 @@ fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult 
             let races = report["races"].as_array().into_iter().flatten();
             let races = races.filter_map(|race| text(&race["message"]));
             let races = races.map(|it| format!("Found a race that this medal allows: {it}"));
-            let gaps =
-                lines("not_tested").filter(|it| it.contains("overlap") || it.contains("race"));
-            // Only one stage runs the race trials, and the learner can't follow advice on settings.
-            let gaps = gaps.filter(|it| !it.starts_with("race trials:"));
-            let gaps = gaps.filter_map(|it| {
-                let verb = if it.starts_with("a possible race") { "saw" } else { "skipped" };
-                Some(format!("The search {verb} {}", it.split(';').next()?))
-            });
+            // The learner can't follow the advice on settings that comes after the semicolon.
+            let suspects = lines("not_tested").filter(|gap| gap.starts_with("a possible race"));
+            let gaps = suspects
+                .filter_map(|gap| Some(format!("The search saw {}", gap.split(';').next()?)));
             SearchResult::Passed(races.chain(gaps).collect())
         }
         (Some(1), Some([finding, ..])) => SearchResult::Failed(Failure {
@@ -112,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_mentions_races_and_unfinished_pairs() {
+    fn a_pass_mentions_races_but_not_what_a_sample_leaves_out() {
         let report = json!({
             "findings": [],
             "races": [{ "finding": "RACE-DATA", "message": "rows differ", "fails": false }],
@@ -120,11 +116,12 @@ mod tests {
                 "reset",
                 "race trials: run them with 'splitbrain sim --only-races'",
                 "some or all overlaps of 3 request pairs; raise max-requests",
+                "a possible race in POST /orders; raise max-requests",
             ],
         });
         let notes = [
             "Found a race that this medal allows: rows differ",
-            "The search skipped some or all overlaps of 3 request pairs",
+            "The search saw a possible race in POST /orders",
         ];
         assert_eq!(interpret(Some(0), &report, ""), Passed(notes.map(String::from).into()));
     }

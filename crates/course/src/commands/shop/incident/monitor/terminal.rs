@@ -64,9 +64,9 @@ impl Monitor {
 
     /// The last traces that contain all of these words. `failed` and `slow` select by outcome.
     pub(in crate::commands) fn traces(&self, words: &[&str], count: usize) -> String {
-        let has = |call: &Call, word: &str| match word {
+        let has = |trace: &Trace, call: &Call, word: &str| match word {
             FULL => true,
-            "failed" => has_failed(call),
+            "failed" => has_failed(call) && !was_retried_successfully(trace, call),
             "slow" => is_slow(call),
             _ => [&call.from, &call.to, &call.request, &call.response]
                 .iter()
@@ -77,7 +77,7 @@ impl Monitor {
             .all
             .iter()
             .rev()
-            .filter(|trace| words.iter().all(|word| trace.spans().any(|it| has(it, word))));
+            .filter(|trace| words.iter().all(|word| trace.spans().any(|it| has(trace, it, word))));
         let text = listing(matches.map(|trace| trace_rows(trace, words)), count, "traces");
         if text.contains('…') && !words.contains(&FULL) {
             return format!("{text}Add '{FULL}' to see every call and field.\n");
@@ -214,6 +214,11 @@ const fn is_slow(call: &Call) -> bool {
 
 fn has_failed(call: &Call) -> bool {
     !call.succeeded && !call.pending && !call.response.starts_with(DECLINED)
+}
+
+fn was_retried_successfully(trace: &Trace, failed: &Call) -> bool {
+    let is_retry = |call: &Call| call.id > failed.id && call.request == failed.request;
+    trace.calls.iter().any(|call| is_retry(call) && call.succeeded)
 }
 
 const fn busy_us(call: &Call) -> u64 {

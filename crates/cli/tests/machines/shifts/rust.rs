@@ -1,0 +1,169 @@
+//! The varied seeds, with the shop in Rust: diagnoses, prices, deploys and checklists.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::{
+    ROOT, SPLITBRAIN, answer_sheet, apply_to, check, commands, entries, folder, new_lab, play,
+    read, selected_causes, sh, title, told, write,
+};
+
+const FIRST_SEED: u64 = 1_000_001;
+const FIRST_PAIR: u64 = FIRST_SEED + 10;
+
+/// A shift that has been opened once, so that its files exist.
+struct Shift {
+    lab: PathBuf,
+    directory: PathBuf,
+    seed: u64,
+    sheet: String,
+}
+
+impl Shift {
+    fn start(name: &str, seed: u64) -> Self {
+        let lab = new_lab(&format!("{name}-{seed}"));
+        play(&lab, seed, "", &["name the cause"]);
+        sh(&lab, &format!("mkdir starter; cp shifts/{seed}/*.rs shifts/{seed}/*.sql starter"));
+        Self { directory: lab.join(format!("shifts/{seed}")), sheet: answer_sheet(seed), lab, seed }
+    }
+
+    fn play(&self, input: &str, expected: &[&str]) -> String {
+        play(&self.lab, self.seed, input, expected)
+    }
+
+    fn reset(&self) {
+        check(&self.lab, "reset shift", 0, &[]);
+    }
+
+    /// Replaces the code with the patched starter code.
+    fn apply(&self, patch: &Path) {
+        sh(&self.directory, "cp ../../starter/* .");
+        apply_to(patch, &self.directory);
+    }
+
+    /// Everything that the answer sheet says to type, up to the last answer.
+    fn solution(&self) -> String {
+        let looks = commands(&self.sheet, "How to find it");
+        let evidence = (1..=looks.lines().count()).map(|number| format!("{number} "));
+        let (_, choices) = self.sheet.split_once("What to choose at the end\n").unwrap();
+        let choices = choices.lines().take_while(|line| !line.is_empty());
+        let numbers = choices.map(|line| format!("{} ", line.split('.').next().unwrap()));
+        format!(
+            "{looks}{}{}end\n{}\n{}\n",
+            commands(&self.sheet, "How to stop"),
+            commands(&self.sheet, "How to repair"),
+            String::from_iter(numbers),
+            String::from_iter(evidence)
+        )
+    }
+
+    /// The script that looks at nothing, with the names that this seed's runbook uses.
+    fn blind_playbook(&self) -> String {
+        let runbook = read(self.directory.join("README.md"));
+        let variations = read(format!("{ROOT}/course/shift/variations.toml"));
+        let mut script = include_str!("blind-playbook.txt").to_owned();
+        for old in ["partner_attempts", "partner_timeout_ms", "partner_charges"] {
+            let assignment = format!("{old} = \"");
+            let others = variations.split(&assignment).skip(1);
+            let mut names = others.filter_map(|rest| rest.split('"').next()).chain([old]);
+            let name = names.find(|name| runbook.contains(&format!("`{name}`"))).unwrap();
+            script = script.replace(old, name);
+        }
+        script
+    }
+}
+
+#[test]
+fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
+    for cause in selected_causes("rust/fix.patch") {
+        let manifest = read(cause.join("cause.toml"));
+        let mut seeds = FIRST_SEED..FIRST_PAIR;
+        let seed = seeds.find(|seed| manifest.contains(title(&answer_sheet(*seed)))).unwrap();
+        let shift = Shift::start("rust", seed);
+        let fix = cause.join("rust/fix.patch");
+
+        let text = shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
+        assert!(!text.contains("ERROR") && !text.contains("error: "), "{text}");
+        shift.reset();
+        let harmful = commands(&shift.sheet, "What makes it worse") + "end\n";
+        shift.play(&harmful, &["✗ mitigated", "made the outage worse"]);
+        shift.reset();
+        shift.play("", &[]);
+        if commands(&shift.sheet, "How to stop") == "deploy\n" {
+            shift.apply(&fix);
+        }
+        shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "[ ]"]);
+        check(&shift.lab, "progress", 0, &[&format!(". shift {seed}")]);
+
+        sh(&shift.directory, "cp ../../starter/* .");
+        check(&shift.directory, "check --drill 1", 1, &["✗ drill", "[✗]"]);
+        assert!(cause.join("rust/wrong/removes-the-feature.patch").exists());
+        for wrong in entries(cause.join("rust/wrong")) {
+            shift.apply(&wrong);
+            let (status, text) =
+                told(Command::new(SPLITBRAIN).current_dir(&shift.directory).arg("check"));
+            assert!(status == 1 && text.contains("[✗]"), "{}: {text}", wrong.display());
+        }
+        shift.apply(&fix);
+        let text = check(&shift.lab, "check shift", 0, &["✓ fixed", "splitbrain report"]);
+        assert!(!text.contains("[ ]") && !text.contains("skipped"), "{text}");
+        check(&shift.lab, "progress", 0, &[&format!("**** shift {seed} attempt 3, no hints")]);
+    }
+}
+
+#[test]
+fn both_causes_of_a_pair_can_be_found_and_stopped() {
+    for seed in FIRST_PAIR..FIRST_PAIR + 3 {
+        let shift = Shift::start("pair", seed);
+        shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "drill 4"]);
+    }
+}
+
+#[test]
+fn a_deploy_compiles_the_code_and_a_diagnosis_needs_evidence() {
+    let shift = Shift::start("deploy", FIRST_SEED);
+    let server = read(shift.directory.join("server.rs"));
+    write(&shift.directory, "server.rs", &server.replace("let port: u16", "let port: bool"));
+    shift.play("deploy\n", &["nothing was deployed", "server.rs"]);
+    let greeting = server.replace("let port", "println!(\"my release\");\nlet port");
+    write(&shift.directory, "server.rs", &greeting);
+
+    let solution = shift.solution();
+    let cause = solution.lines().rev().nth(1).unwrap();
+    let input = format!("deploy\nlogs release\nend\nback\nstatus\nend\n99\n{cause}\n1\n");
+    let expected = ["app-1: my release", "Today's release is live", "your evidence doesn't show"];
+    shift.play(&input, &expected);
+    check(&shift.lab, "replay shift", 0, &["app-1: my release", "✗ diagnosed"]);
+    check(&shift.lab, "check shift --drill 9", 3, &["drills 1 to 2"]);
+    check(&shift.lab, "watch shift --seed 1000001 --language js", 3, &["was started in Rust"]);
+}
+
+#[test]
+fn a_lab_keeps_to_javascript_and_skips_the_shifts_that_need_rust() {
+    let lab = &new_lab("language");
+    check(lab, "watch shift --seed 1000002 --language js", 3, &["only exists in Rust"]);
+    check(lab, "watch shift --language javascript", 0, &["Shift 1000001"]);
+    let sheet = check(lab, "hint shift --seed 1000001 --answers", 0, &["issueInvoice"]);
+    assert!(sheet.contains("Rubric"), "{sheet}");
+    play(lab, FIRST_SEED, "curl -s app:8080/offers/lamp\nend\n", &["4900", "✗ diagnosed"]);
+    check(lab, "watch shift", 0, &["Shift 1000003"]);
+    assert!(lab.join("shifts/1000003/server.js").exists());
+}
+
+#[test]
+fn every_rust_release_and_reference_fix_passes_the_lints() {
+    let here = &folder("shift-lints");
+    let source = Path::new(ROOT).join("course/shift");
+    let fixes = entries(source.join("causes")).map(|cause| cause.join("rust/fix.patch"));
+    fs::copy(source.join("rust/package.toml"), here.join("Cargo.toml")).unwrap();
+    fs::copy(source.join("rust/package.lock"), here.join("Cargo.lock")).unwrap();
+    // These hide the repository's own settings.
+    write(here, "clippy.toml", "");
+    write(here, "rustfmt.toml", "");
+    for patch in fixes.chain([source.join("rust/previous.patch")]) {
+        sh(here, &format!("cp '{0}'/rust/*.rs '{0}'/service/*.sql .", source.display()));
+        apply_to(&patch, here);
+        sh(here, "cargo fmt --check && cargo clippy --quiet --locked --tests -- -D warnings");
+    }
+}

@@ -1,0 +1,98 @@
+//! The learner's diagnosis: the causes that they name, and the commands that showed them.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::audit::{Audit, Grade};
+use super::cause::Cause;
+use super::scenario::Scenario;
+
+pub(super) const CAUSES_MAX: usize = 2;
+pub(super) const EVIDENCE_MAX: usize = 3;
+/// A longer output would contain a clue to every cause, so pointing to it shows nothing.
+const OUTPUT_LINES_MAX: usize = 100;
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Diagnosis {
+    /// The chosen options, as the question worded them.
+    pub(super) causes: Vec<String>,
+    /// The positions of the commands in the journal.
+    pub(super) evidence: Vec<usize>,
+}
+
+/// The phrases in a command's output that are clues to this shift's causes.
+pub(super) fn clues_in(scenario: &Scenario, output: &str) -> BTreeSet<String> {
+    if output.lines().count() > OUTPUT_LINES_MAX {
+        return BTreeSet::new();
+    }
+    let output = squeezed(output);
+    let phrases = scenario.causes.iter().flat_map(|cause| cause.clues.iter().flatten());
+    phrases.filter(|phrase| output.contains(&squeezed(phrase))).cloned().collect()
+}
+
+/// Ignores case, and the places where a line was wrapped.
+fn squeezed(text: &str) -> String {
+    text.split_whitespace().collect::<String>().to_lowercase()
+}
+
+pub(super) fn grade(scenario: &Scenario, diagnosis: Option<&Diagnosis>, audit: &Audit) -> Grade {
+    let Some(diagnosis) = diagnosis else {
+        return Grade::new(false, "you didn't name a cause".into());
+    };
+    let actual = Vec::from_iter(scenario.causes.iter().map(|cause| &cause.summary));
+    if let Some(wrong) = diagnosis.causes.iter().find(|named| !actual.contains(named)) {
+        return Grade::new(false, format!("it wasn't this: {wrong}"));
+    }
+    if let Some(missed) = actual.iter().find(|summary| !diagnosis.causes.contains(summary)) {
+        return Grade::new(false, format!("you missed a second cause: {missed}"));
+    }
+    if let Err(why) = audit.totals() {
+        return Grade::inconclusive(&why);
+    }
+    let is_shown = |cause: &&Cause| {
+        cause.clues.iter().any(|phrases| phrases.iter().all(|phrase| audit.clues.contains(phrase)))
+    };
+    match scenario.causes.iter().find(|cause| !is_shown(cause)) {
+        None => Grade::new(true, "you named the cause, and your evidence shows it".into()),
+        Some(cause) => audit.grade(
+            false,
+            format!(
+                "you named the cause, but your evidence doesn't show it\n{}",
+                cause.answers.diagnosis
+            ),
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::shift::seeds::FIRST_VARIED;
+    use crate::shop::Language;
+
+    #[test]
+    fn the_medal_needs_every_cause_and_a_clue_to_each() {
+        let scenario = &Scenario::new(FIRST_VARIED + 10, Language::Rust).unwrap();
+        let [lock, storm] = [0, 1].map(|position| scenario.causes[position].summary.as_str());
+        let both = "ALTER TABLE\n   invoices\nGET /estimates/1 → 429";
+        let dump = format!("{both}{}", "\n".repeat(OUTPUT_LINES_MAX));
+        for (causes, output, expected) in [
+            (&[storm, lock][..], both, "your evidence shows it"),
+            (&[lock], both, "missed a second cause"),
+            (&[lock, "Redis is full"], both, "it wasn't this: Redis"),
+            (&[lock, storm], "alter table invoices", "doesn't show it"),
+            (&[lock, storm], &dump, "doesn't show it"),
+        ] {
+            let mut audit = Audit::default();
+            for line in ["measured harmed 1", "measured damaged 0", "finished"] {
+                audit.read(0, line);
+            }
+            audit.clues = clues_in(scenario, output);
+            let causes = causes.iter().map(ToString::to_string).collect();
+            let grade = grade(scenario, Some(&Diagnosis { causes, evidence: vec![0] }), &audit);
+            assert!(grade.reason.contains(expected), "{}", grade.reason);
+            assert_eq!(grade.is_won(), expected == "your evidence shows it");
+        }
+    }
+}
