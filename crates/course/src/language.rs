@@ -1,7 +1,10 @@
 //! The languages in which a learner can write a service.
 
 /// The language of a learner's service.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum, serde::Serialize, serde::Deserialize,
+)]
+#[serde(rename_all = "lowercase")]
 pub enum Language {
     /// axum and tokio-postgres
     Rust,
