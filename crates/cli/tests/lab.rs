@@ -107,17 +107,9 @@ fn publish(lab: &Lab) {
     let readme = lab.read("README.md");
     lab.says("report", 0, "splitbrain verify .");
     assert_eq!(lab.read("README.md"), readme, "the options are remembered");
-    for part in [
-        "My own words.",
-        "Overexcited.",
-        "An echo server",
-        "repairs/echo-1/diagram.svg",
-        "\n-    echo + ",
-    ] {
-        assert!(readme.contains(part), "{part}:\n{readme}");
-    }
-    let page = lab.read("report.html");
-    assert!(page.contains("&lt;b&gt;Me") && page.contains("<img src=\"data:image/svg+xml,"));
+    assert!(readme.contains("My own words.") && readme.contains("An echo server"), "{readme}");
+    assert!(!readme.contains("Overexcited."), "a bug in the warm-up is not worth showing");
+    assert!(lab.read("report.html").contains("&lt;b&gt;Me"));
     assert!(lab.read(".github/workflows/verify.yml").contains("URL: https://example.org/s.git"));
     git("init -q");
     git("add -A");

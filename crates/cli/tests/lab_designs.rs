@@ -20,7 +20,7 @@ fn a_design_is_simulated_again_and_links_to_the_game() {
     lab.says("report", 0, "has 1 system design (1 complete)");
     let page = lab.read("report.html");
     for part in [
-        "meets every goal",
+        "I designed a system that meets every goal",
         "<td>Cores per server</td><td>4",
         "One &lt;b&gt;big",
         "alt=\"The forecast was wrong: ",
@@ -94,7 +94,7 @@ fn a_portfolio_leads_with_own_work_and_invites_an_interview() {
     let (work, interview) = readme.split_once("## Interview me").unwrap();
     assert!(work.contains("The CPU was the bottleneck.") && !readme.contains("javascript:"));
     let command = interview.split('`').find(|it| it.ends_with("--answers")).unwrap();
-    lab.says(&command.replace("splitbrain ", "").replace('N', "481516"), 0, "481516");
+    lab.says(&command.replace("splitbrain ", "").replace('N', "1481516"), 0, "1481516");
 }
 
 #[test]

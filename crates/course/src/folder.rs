@@ -124,6 +124,11 @@ impl Folder {
         self.settings.built.as_deref().unwrap_or(&self.settings.title)
     }
 
+    /// Whether it only introduces the tools, and so says nothing about the learner.
+    pub(crate) const fn is_warm_up(&self) -> bool {
+        self.settings.minutes < 10
+    }
+
     /// Whether it is a step that only leads up to a later one. No other medal depends on it, and no
     /// report claims it.
     pub const fn is_optional(&self) -> bool {

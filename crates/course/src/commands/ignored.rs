@@ -32,7 +32,9 @@ const ALWAYS: &str = "\
 /NODE.md
 /exercises/*/README.md
 /exercises/*/WRONG-WAYS.md
+/shifts/*/.cargo
 /shifts/*/evidence
+/shifts/*/target
 ";
 const OF_THE_SHOP: &str = "\
 /shop/*

@@ -58,6 +58,9 @@ pub(crate) struct State {
     /// The store extensions that passed when they were last checked.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) extensions: BTreeSet<String>,
+    /// The exercises that the learner started from a blank page.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) blank_starts: BTreeSet<String>,
     /// The results of each exercise that was tried.
     pub(crate) exercise: BTreeMap<String, Tried>,
     /// The stages that our version has replaced, in the order in which it did.

@@ -6,7 +6,8 @@
 //! IDEA        The page lists the medals and the runs that won them. The digest of these runs is
 //!             the same on every machine. So anyone who doubts the page can run the same clusters
 //!             again.
-//! READ NEXT   report/claims.rs → portfolio.rs → page.rs → verify.rs; export.rs
+//! READ NEXT   report/claims.rs → opening.rs → portfolio.rs → links.rs → page.rs → verify.rs;
+//!             export.rs
 
 mod analyses;
 mod authorship;
@@ -16,9 +17,12 @@ mod design;
 mod diagram;
 mod export;
 mod exported;
+mod highlight;
 mod incidents;
+mod links;
 mod markdown;
 mod mechanisms;
+mod opening;
 mod page;
 mod playable;
 mod portfolio;
@@ -130,13 +134,24 @@ pub fn report(options: &Report) -> Result<u8> {
     let (author, design) = (author.filter(|it| !it.is_empty()), design::sections(&lab.root)?);
     let is_claimed =
         |it: &Folder| folders.iter().any(|own| places::program(own) == places::program(it));
-    let repairs = repairs::chosen(&lab.root, &is_claimed)?;
+    let repairs = repairs::chosen(&lab.root, &|folder| is_claimed(folder) && !folder.is_warm_up())?;
+    let shifts = shifts::entries(&lab.root, &claims.shifts)?;
     let note = design::read(&lab.root, design::FILE)?.unwrap_or_default();
     let (lab, claims, folders, is_our_design) =
         (&lab, &claims, &*folders, authorship::is_our_text(&note));
     let store = Snapshot::of(&lab.root, lab.named(Some(STORE))?, Links::Skip);
-    let mut portfolio =
-        Portfolio { lab, claims, folders, store, author, design, is_our_design, repairs, designs };
+    let mut portfolio = Portfolio {
+        lab,
+        claims,
+        folders,
+        store,
+        author,
+        design,
+        is_our_design,
+        repairs,
+        designs,
+        shifts,
+    };
     if export.is_some() {
         portfolio.store = export::sources(&portfolio)?;
     }
@@ -150,7 +165,7 @@ pub fn report(options: &Report) -> Result<u8> {
         "Your portfolio has {}:\n\n  {README}\n  {PAGE}\n  {WORKFLOW}\n\n{}Publish this directory \
          as a git repository. Anyone can verify a clone with:\n\n  {}\n{}",
         contents(&portfolio),
-        leftover_instructions(&portfolio) + &advice(&portfolio),
+        omissions(&portfolio) + &leftover_instructions(&portfolio) + &advice(&portfolio),
         portfolio.command(),
         if portfolio.has_store() { EXPORT } else { "" }
     ))?;
@@ -158,8 +173,10 @@ pub fn report(options: &Report) -> Result<u8> {
 }
 
 /// What the portfolio contains, such as `2 exercises, plus 1 library analysis`.
-fn contents(Portfolio { claims, folders, designs, .. }: &Portfolio<'_>) -> String {
-    let others = analyses::counted(overview::counted(folders), &claims.analyses);
+fn contents(portfolio: &Portfolio<'_>) -> String {
+    let Portfolio { claims, folders, designs, .. } = portfolio;
+    let shown: Vec<_> = folders.iter().copied().filter(|folder| portfolio.shows(folder)).collect();
+    let others = analyses::counted(overview::counted(&shown), &claims.analyses);
     let parts = [shifts::counted(&claims.shifts), Some(others), scaling::counted(designs)];
     listed(&Vec::from_iter(parts.into_iter().flatten().filter(|it| !it.is_empty())))
 }
@@ -184,10 +201,7 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
     if !portfolio.designs.is_empty() {
         scaling::write_files(&lab.root, &portfolio.designs)?;
     }
-    let text = portfolio.markdown()?;
-    let page = page::page(portfolio.title(), &markdown::html(&text, &lab.root), claims);
-    places::write(&lab.root.join(PAGE), page)?;
-    Readme::read(&lab.root)?.write(&lab.root, &text)?;
+    shifts::write_files(&lab.root, &portfolio.shifts)?;
     let url = lab.state.splitbrain_url.as_deref();
     let has_shop = portfolio.folders.iter().any(|folder| folder.kind.package == Package::Shop);
     repository::write_workflow(
@@ -195,7 +209,27 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
         url,
         portfolio.command(),
         has_shop || !claims.analyses.is_empty() || !claims.shifts.is_empty(),
-    )
+    )?;
+    let text = opening::markdown(portfolio) + &portfolio.sections();
+    let published = links::publish(&lab.root, &text)?;
+    for warning in &published.warnings {
+        write_err(&format!("warning: {warning}\n"))?;
+    }
+    let html = markdown::html(&published.markdown, &lab.root);
+    places::write(&lab.root.join(PAGE), page::page(portfolio.title(), &html, claims))?;
+    Readme::read(&lab.root)?.write(&lab.root, &published.markdown)
+}
+
+/// Explains why the portfolio lacks an exercise, or a picture to open with.
+fn omissions(portfolio: &Portfolio<'_>) -> String {
+    let mut text = String::new();
+    for folder in portfolio.folders.iter().filter(|folder| !portfolio.shows(folder)) {
+        _ = writeln!(text, "It leaves out {}, which is only a warm-up.", folder.name);
+    }
+    if opening::highlight(portfolio).is_none() {
+        text += "To open it with a picture, mitigate an outage in: splitbrain watch shift\n";
+    }
+    text
 }
 
 /// What the portfolio lacks, and only the learner can add.

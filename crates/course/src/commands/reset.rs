@@ -52,20 +52,20 @@ pub fn reset(options: &Reset) -> Result<u8> {
     } else if options.carry && folder.kind.package == Package::Store {
         carried::carry(&mut lab, folder)?
     } else if options.carry {
-        carry(&lab, folder)?
+        carry(&mut lab, folder)?
     } else if options.blank {
-        blank_page(&lab, folder)?
+        blank_page(&mut lab, folder)?
     } else if options.name.as_deref() == Some(STORE) {
         reset_store(&lab, &["src".into()])?
     } else {
-        reset_exercise(&lab, folder)?
+        reset_exercise(&mut lab, folder)?
     };
     say(&said)?;
     Ok(0)
 }
 
 /// Restores the skeleton of an exercise, or of the modules that a step changes.
-pub(super) fn reset_exercise(lab: &Lab, folder: &Folder) -> Result<String> {
+pub(super) fn reset_exercise(lab: &mut Lab, folder: &Folder) -> Result<String> {
     match folder.kind.package {
         Package::Exercises => reset_file(lab, folder),
         Package::Shop => reset_service(lab, folder, places::language(&lab.root, folder)),
@@ -76,9 +76,10 @@ pub(super) fn reset_exercise(lab: &Lab, folder: &Folder) -> Result<String> {
     }
 }
 
-fn reset_file(lab: &Lab, folder: &Folder) -> Result<String> {
+fn reset_file(lab: &mut Lab, folder: &Folder) -> Result<String> {
     let source = places::source(folder);
     let kept = begin_with(lab, folder, &[(source.clone(), folder.skeleton.into())].into())?;
+    forget_blank_start(lab, folder)?;
     Ok(format!("Restored {}; {kept}", source.display()))
 }
 
@@ -109,7 +110,7 @@ fn switch_untouched(lab: &Lab, language: Language) -> Result<String> {
 }
 
 /// Starts an exercise with nothing but the signatures of the handlers.
-pub(super) fn blank_page(lab: &Lab, folder: &Folder) -> Result<String> {
+pub(super) fn blank_page(lab: &mut Lab, folder: &Folder) -> Result<String> {
     let page = match folder.kind.package {
         Package::Exercises => blank::page(folder),
         Package::Shop => None,
@@ -120,7 +121,13 @@ pub(super) fn blank_page(lab: &Lab, folder: &Folder) -> Result<String> {
     let page = page.context("this exercise does not support --blank")?;
     let source = places::source(folder);
     let kept = begin_with(lab, folder, &[(source.clone(), page.into())].into())?;
+    lab.state.blank_starts.insert(folder.name.into());
+    lab.save()?;
     Ok(format!("Reset {} to a blank page; {kept}", source.display()))
+}
+
+fn forget_blank_start(lab: &mut Lab, folder: &Folder) -> Result<()> {
+    if lab.state.blank_starts.remove(folder.name) { lab.save() } else { Ok(()) }
 }
 
 fn reset_store(lab: &Lab, paths: &[String]) -> Result<String> {
@@ -132,7 +139,7 @@ fn reset_store(lab: &Lab, paths: &[String]) -> Result<String> {
 }
 
 /// Starts an exercise with the learner's own solution of the exercise that it builds on.
-fn carry(lab: &Lab, folder: &Folder) -> Result<String> {
+fn carry(lab: &mut Lab, folder: &Folder) -> Result<String> {
     let Some(earlier) = &folder.settings.continues else {
         let all = exercises().iter().filter(|one| one.settings.continues.is_some());
         let names = all.map(|one| one.name).collect::<Vec<_>>().join(" and ");
@@ -158,6 +165,7 @@ fn carry(lab: &Lab, folder: &Folder) -> Result<String> {
         files.insert(skeleton, folder.skeleton.into());
     }
     let kept = begin_with(lab, folder, &files)?;
+    forget_blank_start(lab, folder)?;
     Ok(format!("{} now contains your solution to {}; {kept}{given}", to.display(), from.display()))
 }
 

@@ -506,8 +506,8 @@ impl Watch {
         }
         if self.unconfirmed.take().is_some() {
             let done = match key {
-                Key::Char('y') => reset_exercise(&self.lab, self.folder),
-                Key::Char('b') => blank_page(&self.lab, self.folder),
+                Key::Char('y') => reset_exercise(&mut self.lab, self.folder),
+                Key::Char('b') => blank_page(&mut self.lab, self.folder),
                 _ => Ok(String::new()),
             };
             self.below = done.unwrap_or_else(|why| format!("{why:#}\n"));

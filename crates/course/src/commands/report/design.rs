@@ -74,6 +74,15 @@ fn sections_of(note: &str) -> Result<[String; 2]> {
 /// A section as it must be alone, and outside of its folder: each link has its address beside it,
 /// and HTML is text. The whole note is parsed, because addresses may stand anywhere in it.
 pub(super) fn moved(note: &str, section: Range<usize>, folder: &str) -> String {
+    with_addresses(note, section, &|address| resolved(folder, address))
+}
+
+/// A section that stands alone, in which `change` has replaced the address of each link.
+pub(super) fn with_addresses(
+    note: &str,
+    section: Range<usize>,
+    change: &dyn Fn(&str) -> String,
+) -> String {
     let mut changes: Vec<(Range<usize>, String)> = Vec::new();
     // The open links, and the end of the last piece of their texts.
     let (mut links, mut text_end) = (Vec::new(), 0);
@@ -88,7 +97,7 @@ pub(super) fn moved(note: &str, section: Range<usize>, folder: &str) -> String {
                 Tag::Link { link_type, dest_url, title, .. }
                 | Tag::Image { link_type, dest_url, title, .. },
             ) => {
-                links.push((link_type, target(folder, &dest_url, &title)));
+                links.push((link_type, link_end(&change(&dest_url), &title)));
                 place.end = place.start;
             }
             Event::End(TagEnd::Link | TagEnd::Image) => {
@@ -113,18 +122,23 @@ pub(super) fn moved(note: &str, section: Range<usize>, folder: &str) -> String {
     (text + &note[done..section.end.max(done)]).trim_start_matches('\n').trim_end().into()
 }
 
-/// The end of a link to an address of the note, as the lab folder sees it: `](store/a.png)`.
-fn target(folder: &str, address: &str, title: &str) -> String {
+/// Makes an address that is relative to `folder` relative to the lab.
+pub(super) fn resolved(folder: &str, address: &str) -> String {
     let is_local =
         !address.contains(':') && !address.starts_with('#') && !address.starts_with("//");
-    let mut parts = if address.starts_with('/') { Vec::new() } else { folder.split('/').collect() };
+    let base = if address.starts_with('/') { "" } else { folder };
+    let mut parts: Vec<&str> = base.split_terminator('/').collect();
     for part in address.split('/').filter(|it| !matches!(*it, "" | ".")) {
         match parts.last() {
             Some(last) if part == ".." && *last != ".." => parts.truncate(parts.len() - 1),
             _ => parts.push(part),
         }
     }
-    let address = if is_local { parts.join("/") } else { address.into() };
+    if is_local { parts.join("/") } else { address.into() }
+}
+
+/// What follows a link's text, such as `](store/a.png)`.
+fn link_end(address: &str, title: &str) -> String {
     let encoded = |letter: char| {
         let is_plain = !letter.is_ascii_control() && !" ()<>\\|\"`".contains(letter);
         if is_plain { letter.into() } else { format!("%{:02X}", u32::from(letter)) }

@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
 
 use super::design;
-use super::markdown::{parser, text};
+use super::highlight::Highlight;
+use super::markdown::{closed, parser, text};
 use crate::commands::foreign::{self, Foreign};
 use crate::commands::lab::Lab;
 use crate::commands::shop::{Dashboard, Runner};
@@ -21,6 +22,7 @@ use crate::commands::shop_files::Code;
 use crate::commands::{placeholders, places, postmortem};
 use crate::folder::Folder;
 
+pub(super) const HEADING: &str = "Post-mortems";
 const RUNS: [&str; 2] = ["failing", "passing"];
 
 /// What a report claims about a post-mortem.
@@ -61,8 +63,9 @@ impl Postmortem {
         }
         let markdown = format!(
             "### {}\n\nThis simulated incident from the course began with the report below. I \
-             investigated it and [fixed the service]({}).\n\n> {}\n\n{note}\n\n{}\n",
+             investigated it and [fixed the {} service]({}).\n\n> {}\n\n{note}\n\n{}\n",
             folder.settings.title,
+            places::language(&lab.root, folder).name(),
             places::main(&lab.root, folder).display(),
             text(&alert.message),
             comparison(folder, &runs)
@@ -95,6 +98,22 @@ impl Postmortem {
     }
 }
 
+/// Opens a portfolio with an incident that has a post-mortem.
+pub(super) fn highlight(root: &Path, folder: &Folder) -> Highlight {
+    let [failing, _] = RUNS.map(|run| directory(folder, run));
+    Highlight {
+        claim: format!("I found the cause of the simulated incident “{}”.", folder.settings.title),
+        details: format!(
+            "I fixed the {} service, and wrote a post-mortem.",
+            places::language(root, folder).name()
+        ),
+        picture: format!("{}/charts.svg", failing.display()),
+        description: "Alerts, errors and latency during the incident".into(),
+        quote: None,
+        section: HEADING.into(),
+    }
+}
+
 /// A post-mortem as the portfolio shows it, or `None` if it has nothing but placeholders.
 pub(super) fn write_up(root: &Path, file: &Path) -> Result<Option<String>> {
     let note = design::whole(root, &file.to_string_lossy())?.unwrap_or_default();
@@ -102,7 +121,7 @@ pub(super) fn write_up(root: &Path, file: &Path) -> Result<Option<String>> {
     let caveat = postmortem::missing(&note)
         .map(|it| format!("*This post-mortem is a draft. Still to write: {}.*\n\n", text(&it)));
     Ok(placeholders::has_content(&note)
-        .then(|| caveat.unwrap_or_default() + &with_minor_headings(&note)))
+        .then(|| caveat.unwrap_or_default() + &with_minor_headings(&closed(&note))))
 }
 
 fn note(root: &Path, folder: &Folder) -> Result<String> {

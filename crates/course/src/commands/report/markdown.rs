@@ -4,23 +4,26 @@
 //!             links only to files and to web addresses. A picture is part of the page, but within
 //!             an `img`, where no script of it runs.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
-use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, TagEnd, html};
+use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd, html};
+use splitbrain_judges::show::place::escaped;
 use splitbrain_judges::show::visible::shown;
 
 use crate::commands::foreign;
 
 /// A larger picture is only linked.
 const PICTURE_BYTES_MAX: u64 = 512 << 10;
+const LINE_COLUMNS_MAX: usize = 600;
 
 /// One line of plain text.
 pub(super) fn text(plain: &str) -> String {
     let escape = |letter: char| "\\`*_[]<>&|#!~$".contains(letter).then_some('\\');
-    shown(plain, 600)
+    shown(plain, LINE_COLUMNS_MAX)
         .chars()
         .flat_map(|letter| escape(letter).into_iter().chain([letter]))
         .collect()
@@ -28,25 +31,78 @@ pub(super) fn text(plain: &str) -> String {
 
 /// A block of code, whatever it contains.
 pub(super) fn code(language: &str, code: &str) -> String {
-    let longest = code.split(|letter| letter != '`').map(str::len).max().unwrap_or(0);
-    let fence = "`".repeat(longest.max(2) + 1);
+    let fence = "`".repeat(longest_backtick_run(code).max(2) + 1);
     format!("{fence}{language}\n{}\n{fence}\n\n", code.trim_end())
+}
+
+/// One line of code within a sentence, whatever it contains. It is not safe in a table.
+pub(super) fn inline_code(code: &str) -> String {
+    let code = shown(code.trim(), LINE_COLUMNS_MAX);
+    let fence = "`".repeat(longest_backtick_run(&code) + 1);
+    let padding = if code.contains('`') || code.is_empty() { " " } else { "" };
+    format!("{fence}{padding}{code}{padding}{fence}")
+}
+
+/// Closes a code block that a note leaves open, so that it can't swallow the text after the note.
+pub(super) fn closed(note: &str) -> String {
+    let continued = format!("{note}\n\nmore");
+    let fence = parser(&continued).into_offset_iter().find_map(|(event, range)| match event {
+        Event::Start(Tag::CodeBlock(_)) if range.end == continued.len() => {
+            let block = &continued[range];
+            block.split(|letter| !matches!(letter, '`' | '~')).next()
+        }
+        _ => None,
+    });
+    fence.map_or_else(|| note.to_owned(), |fence| format!("{note}\n{fence}"))
+}
+
+fn longest_backtick_run(code: &str) -> usize {
+    code.split(|letter| letter != '`').map(str::len).max().unwrap_or(0)
+}
+
+/// The anchor that GitHub gives to the first heading with this text.
+pub(super) fn anchor(heading: &str) -> String {
+    let is_kept = |letter: &char| letter.is_alphanumeric() || " -_".contains(*letter);
+    heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-")
+}
+
+/// The anchors of all headings, in order. As on GitHub, repeated ones are numbered.
+pub(super) fn anchors(markdown: &str) -> Vec<String> {
+    let mut anchors = Vec::new();
+    let mut uses = BTreeMap::new();
+    let mut heading = String::new();
+    for event in parser(markdown) {
+        match event {
+            Event::Start(Tag::Heading { .. }) => heading.clear(),
+            Event::Text(words) | Event::Code(words) => heading += &words,
+            Event::End(TagEnd::Heading(_)) => {
+                let name = anchor(&heading);
+                let earlier = uses.entry(name.clone()).or_insert(0);
+                anchors.push(if *earlier == 0 { name } else { format!("{name}-{earlier}") });
+                *earlier += 1;
+            }
+            _ => {}
+        }
+    }
+    anchors
 }
 
 /// The sections that have a text, each below its heading.
 pub(super) fn sections<'a>(all: impl Iterator<Item = (&'a str, String)>) -> String {
     let all = all.filter(|(_, section)| !section.is_empty());
     let all = all.map(|(heading, section)| format!("## {heading}\n\n{}\n\n", section.trim_end()));
-    sanitized(all.collect())
+    without_links(all.collect(), &|_| false)
 }
 
-/// Turns HTML and unsafe links into text, since not every program that renders a README does.
+/// Turns the links with unwanted addresses into text. It does the same with HTML and unsafe links,
+/// since not every program that renders a README does.
 ///
 /// This needs the whole document, because one note can define the target of a link in another.
-fn sanitized(mut markdown: String) -> String {
+pub(super) fn without_links(mut markdown: String, is_unwanted: &dyn Fn(&str) -> bool) -> String {
+    let is_removed = |address: &str| !is_safe(address) || is_unwanted(address);
     // Removing a link can turn the brackets around it into a new one.
     loop {
-        let mut changes = unsafe_parts(&markdown);
+        let mut changes = unsafe_parts(&markdown, &is_removed);
         if changes.is_empty() {
             return markdown;
         }
@@ -62,17 +118,18 @@ fn sanitized(mut markdown: String) -> String {
 }
 
 /// The ranges to replace, each with its replacement.
-fn unsafe_parts(markdown: &str) -> Vec<(Range<usize>, String)> {
+fn unsafe_parts(markdown: &str, is_removed: &dyn Fn(&str) -> bool) -> Vec<(Range<usize>, String)> {
     let mut events = parser(markdown).into_offset_iter();
-    let definitions = events.reference_definitions().iter().filter(|it| !is_safe(&it.1.dest));
+    let definitions = events.reference_definitions().iter().filter(|it| is_removed(&it.1.dest));
     let mut parts = Vec::from_iter(definitions.map(|it| (it.1.span.clone(), String::new())));
     while let Some((event, range)) = events.next() {
         match event {
             Event::Start(Tag::HtmlBlock) | Event::InlineHtml(_) => {
                 parts.push((range.clone(), markdown[range].replace('<', "&lt;")));
             }
+            Event::Start(Tag::Link { link_type: LinkType::Email, .. }) => {}
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. })
-                if !is_safe(&dest_url) =>
+                if is_removed(&dest_url) =>
             {
                 let inside = events.by_ref().take_while(|it| it.1 != range);
                 let label = String::from_iter(inside.map(|(event, _)| match event {
@@ -96,8 +153,24 @@ pub(super) fn parser(markdown: &str) -> Parser<'_> {
 /// part of the page becomes a link.
 pub(super) fn html(markdown: &str, root: &Path) -> String {
     let (mut ends, mut events) = (Vec::new(), Vec::new());
+    let mut anchors = anchors(markdown).into_iter();
+    let mut is_diff = false;
     for event in parser(markdown) {
         match event {
+            // An `id` could clash with one that the demo's scripts look up.
+            Event::Start(Tag::Heading { .. }) => {
+                let anchor = format!("<a name=\"{}\"></a>", anchors.next().unwrap_or_default());
+                events.extend([Event::Html(anchor.into()), event]);
+            }
+            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(ref language))) => {
+                is_diff = &**language == "diff";
+                events.push(event);
+            }
+            Event::End(TagEnd::CodeBlock) => {
+                is_diff = false;
+                events.push(event);
+            }
+            Event::Text(lines) if is_diff => events.push(Event::Html(colored_diff(&lines).into())),
             Event::Html(text) | Event::InlineHtml(text) => events.push(Event::Text(text)),
             Event::Start(Tag::Image { link_type, dest_url, title, id }) => {
                 let tag = match embedded(root, &dest_url) {
@@ -120,6 +193,16 @@ pub(super) fn html(markdown: &str, root: &Path) -> String {
     let mut page = String::new();
     html::push_html(&mut page, events.into_iter());
     page
+}
+
+fn colored_diff(lines: &str) -> String {
+    let colored = lines.split_inclusive('\n').map(|line| match line.chars().next() {
+        Some('-') if line.starts_with("--- ") => format!("<b>{}</b>", escaped(line)),
+        Some('-') => format!("<del>{}</del>", escaped(line)),
+        Some('+') => format!("<ins>{}</ins>", escaped(line)),
+        _ => escaped(line),
+    });
+    colored.collect()
 }
 
 /// The address, if it is that of a file or of the web.
@@ -189,9 +272,9 @@ mod tests {
         for seed in 0..500 {
             let mut rng = Key::new(seed).rng();
             let plain: String = (0..8).map(|_| *rng.pick(&pieces)).collect();
-            for markdown in [text(&plain), code("", &plain)] {
+            for markdown in [text(&plain), code("", &plain), inline_code(&plain)] {
                 let texts = parser(&markdown).filter_map(|event| match event {
-                    Event::Text(text) => Some(text.to_string()),
+                    Event::Text(text) | Event::Code(text) => Some(text.to_string()),
                     _ => None,
                 });
                 assert_eq!(texts.collect::<String>().trim_end(), plain);

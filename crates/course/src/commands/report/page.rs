@@ -14,21 +14,19 @@ use crate::project::lessons;
 
 /// `text` is HTML.
 pub(super) fn page(title: &str, text: &str, claims: &Claims) -> String {
-    let mut text = text.to_owned();
-    // These headings are linked to, so they need the anchors that GitHub gives them in the README.
-    for heading in ["Authorship", "Interview me", "Reproduce the results"] {
-        let anchor = heading.to_lowercase().replace(' ', "-");
-        text = text.replace(&format!("<h2>{heading}"), &format!("<h2 id=\"{anchor}\">{heading}"));
-    }
     let mut body = format!("<style>{STYLE}</style>\n{text}");
-    if !claims.exercises.is_empty() {
+    let is_warm_up = |claim: &Claim| {
+        lessons().any(|folder| folder.name == claim.exercise && folder.is_warm_up())
+    };
+    let rows: String =
+        claims.exercises.iter().filter(|claim| !is_warm_up(claim)).map(row).collect();
+    if !rows.is_empty() {
         _ = writeln!(
             body,
             "<details><summary>All medals and costs</summary>\n<table class=\"won\">\n\
-             <tr><th>test<th>medals<th>cost and limit\n{}</table>\n<p class=\"quiet\"><span \
+             <tr><th>test<th>medals<th>cost and limit\n{rows}</table>\n<p class=\"quiet\"><span \
              class=\"meter\"><i></i></span> this solution, <span class=\"tick\"></span> the \
-             course's solution, full width: the limit</p></details>",
-            String::from_iter(claims.exercises.iter().map(row))
+             course's solution, full width: the limit</p></details>"
         );
     }
     let commit = |commit: &Option<String>| escaped(commit.as_deref().unwrap_or("none"));
@@ -93,7 +91,9 @@ const STYLE: &str = "\
 main{max-width:880px}h1{font-size:30px;margin:16px 0 8px}a{color:var(--request)}\
 h2{font-size:23px}h3{font-size:18px}h4{margin:16px 0 0}h4+p{margin-top:2px}\
 blockquote{margin-left:0;padding-left:16px;border-left:3px solid var(--rule)}\
-img{max-width:100%}pre code{padding:0}table{display:block;overflow-x:auto}\
+img{max-width:100%}li code{overflow-wrap:anywhere}ins,del{text-decoration:none}\
+ins{color:var(--vote-reply)}del{color:var(--bad)}\
+pre code{padding:0}table{display:block;overflow-x:auto}\
 td,th{padding:6px 16px 6px 0;border-bottom:1px solid var(--rule);text-align:left}\
 .won{width:100%;border-collapse:collapse}\
 .won td,.won th{padding:10px 16px 10px 0;border-bottom:1px solid var(--rule);text-align:left;\
@@ -106,4 +106,5 @@ background:var(--vote-reply);color:var(--page)}\
 background:var(--grid);border-radius:2px}\
 .meter i{position:absolute;left:0;top:0;bottom:0;width:60%;background:var(--request);border-radius:2px}\
 .meter u,.tick{position:absolute;top:-3px;bottom:-3px;width:2px;background:var(--client)}\
-.tick{display:inline-block;position:static;height:15px;vertical-align:middle}";
+.tick{display:inline-block;position:static;height:15px;vertical-align:middle}\
+@media(max-width:480px){h1{font-size:24px}table{font-size:14px}td,th{padding-right:10px}}";

@@ -1,14 +1,13 @@
-//! The text of the portfolio, for an engineer who has two minutes.
+//! The sections of the portfolio, for an engineer who has two minutes.
 //!
-//! Finished code says little about its author, so it opens with the learner's own decisions and
-//! explanations, and invites the reader to test them on an unseen incident. The code comes next,
+//! Finished code says little about its author, so they begin with the learner's own decisions and
+//! explanations, and invite the reader to test them on an unseen incident. The code comes next,
 //! with credit for what the course provided. A stage only counts as built if all of its required
 //! steps pass.
 
 use std::fmt::Write as _;
 
-use anyhow::Result;
-use splitbrain_judges::show::visible::{count, listed, plural};
+use splitbrain_judges::show::visible::{count, listed};
 use splitbrain_lab::grade::Medal;
 use splitbrain_sim::measures::Reading;
 
@@ -16,36 +15,25 @@ use super::authorship::{Share, is_our_text};
 use super::claims::{Claim, Claims};
 use super::markdown::{self, code, text};
 use super::mechanisms::{self, Implemented};
-use super::{analyses, charts, design, repairs, scaling, shifts, survived};
+use super::{analyses, charts, design, incidents, repairs, scaling, shifts, survived};
 use crate::commands::lab::Lab;
 use crate::commands::places;
 use crate::commands::provided::{Provided, REPLICATION_STEP};
 use crate::commands::snapshot::Snapshot;
 use crate::folder::Folder;
 use crate::kind::{Kind, Package};
-use crate::project::{STORE, Stage, project, steps_and_exercises};
-use crate::shop::Language;
+use crate::project::{STORE, Stage, project};
 
 pub(super) const ARCHITECTURE: &str = "portfolio/architecture.svg";
 pub(super) const SCALING: &str = "portfolio/throughput.svg";
 pub(super) const OVERLOAD: &str = "portfolio/overload.svg";
+pub(super) const IMPLEMENTED: &str = "What I implemented";
+pub(super) const EXERCISES: &str = "Exercises";
 
 /// A module with fewer original tokens than this per mechanism is credited to the course.
 const OWN_TOKENS_MIN: u64 = 5;
 
-const INTERVIEW: &str = "\
-    Give me 30 minutes with a live outage in a simulated web shop, and watch how I handle \
-    it.\n\n\
-    1. Pick a random number, such as any six digits. This seed, `N`, selects the cause \
-    and its details. Don't tell me until we start.\n\
-    2. With [splitbrain](#reproduce-the-results) installed, run `splitbrain hint shift \
-    --seed N --answers`. Your answer sheet has the cause, how to find it, and which \
-    actions help or harm.\n\
-    3. I share my screen, run `splitbrain watch shift --seed N`, and think aloud.\n\
-    4. After 30 minutes, I type `end`, which grades the harm to customers and the data \
-    repair. Then I explain how I would fix the code.\n\n\
-    The shop has a limited set of causes, and I may have practised yours, so ask me for \
-    the evidence behind each step.";
+const INTERVIEW: &str = include_str!("interview.md");
 
 pub(super) struct Portfolio<'a> {
     pub(super) lab: &'a Lab,
@@ -62,6 +50,7 @@ pub(super) struct Portfolio<'a> {
     pub(super) repairs: Vec<repairs::Shown>,
     /// The designs saved from the scaling game.
     pub(super) designs: Vec<scaling::Design>,
+    pub(super) shifts: Vec<shifts::Entry<'a>>,
 }
 
 impl<'a> Portfolio<'a> {
@@ -79,13 +68,13 @@ impl<'a> Portfolio<'a> {
         done.filter_map(|it| it.result.as_deref()).last()
     }
 
-    pub(super) fn markdown(&self) -> Result<String> {
+    pub(super) fn sections(&self) -> String {
         let postmortems = self.all().filter_map(|it| Some(&*it.0.postmortem.as_ref()?.markdown));
         let (heading, mechanisms) = self.mechanisms();
         let first = [
-            ("On-call shifts", shifts::markdown(&self.lab.root, &self.claims.shifts)?),
-            ("Post-mortems", postmortems.collect()),
-            ("System designs", scaling::markdown(&self.designs)),
+            ("On-call shifts", shifts::markdown(&self.shifts)),
+            (incidents::HEADING, postmortems.collect()),
+            (scaling::HEADING, scaling::markdown(&self.designs)),
             ("Libraries I tested", analyses::markdown(&self.lab.root, &self.claims.analyses)),
             self.bugs(),
             ("Interview me", INTERVIEW.into()),
@@ -93,16 +82,15 @@ impl<'a> Portfolio<'a> {
         ];
         let last = [
             ("Project status", self.stages()),
-            ("Exercises", self.exercises()),
+            (EXERCISES, self.exercises()),
             ("Authorship", self.authorship()),
             ("Reproduce the results", self.repeat()),
         ];
-        let sections = first.into_iter().chain(self.middle()).chain(last);
-        Ok(format!("# {}\n\n{}\n{}", self.title(), self.summary(), markdown::sections(sections)))
+        markdown::sections(first.into_iter().chain(self.middle()).chain(last))
     }
 
     pub(super) fn bugs(&self) -> (&'static str, String) {
-        ("Bugs I fixed", repairs::markdown(&self.repairs, &self.lab.root))
+        (repairs::HEADING, repairs::markdown(&self.repairs, &self.lab.root))
     }
 
     /// The learner's own statement. Saying nothing must not read as having used none.
@@ -173,14 +161,14 @@ impl<'a> Portfolio<'a> {
         let has_interface = project().stages.iter().any(|stage| self.lab.has_interface(stage));
         let given = if has_interface { "types, surrounding code" } else { "API, starter code" };
         let credit = format!(
-            "I built this in the splitbrain course, which provided the {given} and tests. See \
-             [Authorship](#authorship) for a breakdown."
+            "I built this in Rust for the splitbrain course, which provided the {given} and tests. \
+             See [Authorship](#authorship) for a breakdown."
         );
-        ("What I implemented", table + &credit)
+        (IMPLEMENTED, table + &credit)
     }
 
     pub(super) fn authorship(&self) -> String {
-        if self.folders.is_empty() {
+        if !self.has_store() && !self.has_blank_start() {
             return String::new();
         }
         let mut out = String::from(
@@ -189,7 +177,7 @@ impl<'a> Portfolio<'a> {
              whether a person or an assistant wrote it. ",
         );
         if !self.has_store() {
-            return out + "The table above gives my share of each exercise, measured in tokens.";
+            return out + "My share of an exercise is measured in tokens.";
         }
         out += "`splitbrain verify` recalculates the total.\n\n| Module | Tokens | Mine | Share \
                 |\n|---|--:|--:|--:|\n";
@@ -235,8 +223,22 @@ impl<'a> Portfolio<'a> {
         self.all().filter(|(_, folder)| folder.kind.package == Package::Store).collect()
     }
 
-    fn exercise_claims(&self) -> Vec<(&'a Claim, &'static Folder)> {
-        self.all().filter(|(_, folder)| folder.kind.package != Package::Store).collect()
+    pub(super) fn exercise_claims(&self) -> Vec<(&'a Claim, &'static Folder)> {
+        let shown = self.all().filter(|(_, folder)| self.shows(folder));
+        shown.filter(|(_, folder)| folder.kind.package != Package::Store).collect()
+    }
+
+    /// A warm-up is only shown if the portfolio would otherwise be empty.
+    pub(super) fn shows(&self, folder: &Folder) -> bool {
+        !folder.is_warm_up() || self.claims.count() == 1
+    }
+
+    fn has_blank_start(&self) -> bool {
+        self.exercise_claims().iter().any(|(_, folder)| self.is_blank_start(folder))
+    }
+
+    fn is_blank_start(&self, folder: &Folder) -> bool {
+        self.lab.state.blank_starts.contains(folder.name)
     }
 
     pub(super) fn has_real_servers(&self) -> bool {
@@ -253,71 +255,6 @@ impl<'a> Portfolio<'a> {
 
     fn is_done(&self, stage: &Stage) -> bool {
         self.steps_with(stage, Medal::Efficient) == stage.required().count()
-    }
-
-    fn summary(&self) -> String {
-        let by =
-            self.author.as_ref().map_or_else(String::new, |it| format!(" by **{}**", text(it)));
-        let is_used = |language: &Language| {
-            self.folders.iter().any(|it| places::language(&self.lab.root, it) == *language)
-        };
-        let languages = Language::ALL.into_iter().filter(is_used).map(Language::name);
-        let languages = Vec::from_iter(languages).join(" and ");
-        let languages = if languages.is_empty() { languages } else { format!(" in {languages}") };
-        let mut out = format!(
-            "Written{languages}{by}, and tested with splitbrain, a course whose deterministic \
-             simulator injects faults and checks every response.\n\n"
-        );
-        out += &self.own_work();
-        if let clusters @ 1.. = self.runs() {
-            _ = writeln!(out, "- The code has passed **{} simulated runs**.", count(clusters));
-        }
-        if let [(few, base), .., (many, most)] = charts::throughputs(self.claims)[..] {
-            let times = charts::factor(most, base);
-            _ = writeln!(
-                out,
-                "- {many} simulated machines serve **{times} times** as many requests as {few}."
-            );
-        }
-        let (_, mut solved) = steps_and_exercises(self.folders);
-        solved.sort_by_key(|it| std::cmp::Reverse(it.settings.minutes));
-        if !solved.is_empty() {
-            let hardest: Vec<&str> = solved.iter().take(4).map(|it| it.built()).collect();
-            let more = if solved.len() > hardest.len() { "; and more" } else { "" };
-            _ = writeln!(
-                out,
-                "- **{}**: {}{more}.",
-                plural(solved.len() as u64, "exercise"),
-                hardest.join("; ")
-            );
-        }
-        _ = writeln!(
-            out,
-            "\n{}\n\nTo check this work, [give me a 30-minute incident](#interview-me), or run \
-             `{}` to repeat all tests on your machine.",
-            self.assistants(),
-            self.command()
-        );
-        out
-    }
-
-    /// The summary's lines about what the learner investigated, decided and explained.
-    fn own_work(&self) -> String {
-        let mut out = String::new();
-        out.extend(shifts::counted(&self.claims.shifts).map(|it| format!("- **{it}**.\n")));
-        if let written @ 1.. = self.all().filter(|it| it.0.postmortem.is_some()).count() {
-            _ = writeln!(out, "- **{}**.", plural(written as u64, "incident post-mortem"));
-        }
-        out.extend(scaling::counted(&self.designs).map(|it| format!("- **{it}**.\n")));
-        if !self.claims.analyses.is_empty() {
-            let names = Vec::from_iter(self.claims.analyses.iter().map(analyses::title));
-            let all = analyses::counted(String::new(), &self.claims.analyses);
-            _ = writeln!(out, "- **{all}**: {}.", listed(&names));
-        }
-        if let explained @ 1.. = self.repairs.iter().filter(|it| it.note.is_some()).count() {
-            _ = writeln!(out, "- **{}** fixed and explained.", plural(explained as u64, "bug"));
-        }
-        out
     }
 
     /// The command that installs splitbrain, if the learner has given its URL.
@@ -409,10 +346,14 @@ impl<'a> Portfolio<'a> {
             let medals: Vec<_> =
                 claim.medals.iter().map(|it| folder.exercise.name_of(*it)).collect();
             let file = places::main(&self.lab.root, folder);
-            let share = Share::of(&self.lab.root, folder).percent();
+            let mut language = places::language(&self.lab.root, folder).name().to_owned();
+            if self.is_blank_start(folder) {
+                let share = Share::of(&self.lab.root, folder).percent();
+                _ = write!(language, ", from a blank page (my share of the code: {share}%)");
+            }
             _ = writeln!(
                 rows,
-                "| [{}]({}) | {}{} | {share} % |",
+                "| [{}]({}) | {}{} | {language} |",
                 folder.built(),
                 file.display(),
                 medals.join(", "),
@@ -422,7 +363,7 @@ impl<'a> Portfolio<'a> {
         if rows.is_empty() {
             rows
         } else {
-            format!("| Exercise | Medals | My share of the code |\n|---|---|---|\n{rows}")
+            format!("| Exercise | Medals | Language |\n|---|---|---|\n{rows}")
         }
     }
 
@@ -434,12 +375,7 @@ impl<'a> Portfolio<'a> {
         } else {
             "\n\nEach library analysis also needs Linux, its package manager (pip, npm or cargo), and the programs in its `system.toml`, such as Python and Redis."
         };
-        let shifts = if self.claims.shifts.is_empty() {
-            ""
-        } else {
-            "\n\nReplaying a shift needs Linux, Node.js, Python, PostgreSQL, Redis and curl. Their \
-             versions affect the timing, so the number of harmed customers can differ."
-        };
+        let shifts = shifts::requirements(&self.claims.shifts);
         format!(
             "In a clone of this repository, with splitbrain {}:\n\n{}This builds the code, repeats \
              each simulated run exactly, and compares the results with those in \

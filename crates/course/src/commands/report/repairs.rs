@@ -11,13 +11,15 @@ use splitbrain_judges::show::title;
 use splitbrain_judges::show::visible::plural;
 
 use super::design;
-use super::markdown::{code, text};
+use super::highlight::Highlight;
+use super::markdown::{closed, code, text};
 use super::tokens::{self, Token};
 use crate::commands::journal::{self, NOTE, Repair};
-use crate::commands::{foreign, placeholders, prints};
+use crate::commands::{foreign, placeholders, places, prints};
 use crate::folder::Folder;
 use crate::kind::Package;
 
+pub(super) const HEADING: &str = "Bugs I fixed";
 const SHOWN: usize = 3;
 /// A larger change is a new feature rather than a repair.
 const CHANGED_LINES_MAX: usize = 60;
@@ -41,14 +43,14 @@ pub(super) fn chosen(root: &Path, wanted: &dyn Fn(&Folder) -> bool) -> Result<Ve
     let mut all = Vec::new();
     for (path, repair) in journal::repairs(root) {
         let folder = crate::project::lessons().find(|it| it.name == repair.exercise && wanted(it));
-        let place = format!("repairs/{}-{}", repair.exercise, repair.number);
+        let place = place_of(&repair);
         let Some(folder) = folder.filter(|_| root.join(&place) == path) else { continue };
         let change =
             foreign::text(root, format!("{place}/change.diff").as_ref()).unwrap_or_default();
         let is_debugging = |line: &&str| line.starts_with(['+', '-']) && prints::is_print(line);
         let change = change.split_inclusive('\n').filter(|line| !is_debugging(line)).collect();
         let note = design::whole(root, &format!("{place}/{NOTE}"))?;
-        let note = note.map(|it| placeholders::remove(&it, "").trim_matches('\n').to_owned());
+        let note = note.map(|it| closed(placeholders::remove(&it, "").trim_matches('\n')));
         let note = note.filter(|it| it.contains(char::is_alphanumeric));
         all.push(Shown { place, note, change, repair, folder });
     }
@@ -82,6 +84,39 @@ pub(super) fn markdown(all: &[Shown], root: &Path) -> String {
     out
 }
 
+/// Opens a portfolio with the first explained bug that has a picture.
+pub(super) fn highlight(all: &[Shown], root: &Path) -> Option<Highlight> {
+    all.iter().take(SHOWN).filter(|shown| shown.note.is_some()).find_map(|shown| {
+        Some(Highlight {
+            claim: format!(
+                "I fixed and explained a bug in my code for “{}”.",
+                shown.folder.built()
+            ),
+            details: format!(
+                "It is written in {}, and a simulated run found this: {}.",
+                places::language(root, shown.folder).name(),
+                shown.symptom()
+            ),
+            picture: picture(root, &shown.place)?,
+            description: "The run that failed".into(),
+            quote: None,
+            section: HEADING.into(),
+        })
+    })
+}
+
+/// The picture of the latest failure that was fixed in an exercise, even if the starter code had it.
+pub(super) fn last_picture(root: &Path, folder: &Folder) -> Option<String> {
+    let latest_first = journal::repairs(root).into_iter().rev().map(|(_, repair)| repair);
+    latest_first
+        .filter(|repair| repair.exercise == folder.name)
+        .find_map(|repair| picture(root, &place_of(&repair)))
+}
+
+fn place_of(repair: &Repair) -> String {
+    format!("repairs/{}-{}", repair.exercise, repair.number)
+}
+
 /// Whether something wrong has happened, and not only too little, or a slip such as a panic.
 fn is_about_safety(finding: &str) -> bool {
     let others =
@@ -108,14 +143,26 @@ pub(super) fn picture(root: &Path, place: &str) -> Option<String> {
 }
 
 impl Shown {
+    /// What went wrong, in a few lowercase words.
+    fn symptom(&self) -> String {
+        let finding = &self.repair.finding;
+        match title(finding) {
+            Some(title) => title.into(),
+            None if self.folder.settings.checks.contains_key(finding) => {
+                format!("the check {finding} failed")
+            }
+            None => format!("the limit {finding} was not met"),
+        }
+    }
+
     fn markdown(&self, root: &Path) -> String {
         let Self { place, note, change, repair, folder } = self;
-        let missed = || match folder.settings.checks.contains_key(&repair.finding) {
-            true => format!("the check {} failed", repair.finding),
-            false => format!("the limit {} was not met", repair.finding),
-        };
-        let finding = title(&repair.finding).map_or_else(missed, String::from);
-        let mut out = format!("### {}: {}\n\n", text(&folder.settings.title), text(&finding));
+        let mut out = format!(
+            "### {} ({})\n\n**The failure:** {}.\n\n",
+            text(folder.built()),
+            places::language(root, folder).name(),
+            text(&self.symptom())
+        );
         out.extend(note.iter().map(|note| format!("{note}\n\n")));
         let picture = picture(root, place);
         // A diagram and a screen have the sentence themselves.

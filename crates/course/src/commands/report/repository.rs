@@ -5,11 +5,12 @@
 
 use std::fs;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 
+use crate::commands::desk::Desk;
 use crate::commands::places;
 
 pub(super) const README: &str = "README.md";
@@ -43,6 +44,30 @@ impl Readme {
 
     pub(super) fn write(self, root: &Path, ours: &str) -> Result<()> {
         places::write(&root.join(README), format!("{}{BEGIN}\n\n{ours}{END}{}", self.0, self.1))
+    }
+}
+
+/// Asks Git which files it ignores in a lab, even before the learner has run `git init`.
+pub(super) struct IgnoreRules<'a> {
+    root: &'a Path,
+    git_directory: PathBuf,
+}
+
+impl<'a> IgnoreRules<'a> {
+    pub(super) fn of(root: &'a Path) -> Result<Self> {
+        let mut git_directory = root.join(".git");
+        if !git_directory.exists() {
+            let scratch = Desk::of(root)?.programs;
+            git(&scratch, &["init", "--quiet", "--bare", "--template=", "empty.git"]);
+            git_directory = scratch.join("empty.git");
+        }
+        Ok(Self { root, git_directory: std::path::absolute(git_directory)? })
+    }
+
+    /// Returns `false` if Git is not installed.
+    pub(super) fn ignores(&self, file: &str) -> bool {
+        let repository = format!("--git-dir={}", self.git_directory.display());
+        git(self.root, &[&repository, "--work-tree=.", "check-ignore", "--", file]).is_some()
     }
 }
 

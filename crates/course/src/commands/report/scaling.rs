@@ -16,6 +16,7 @@ use splitbrain_judges::show::visible::{count, plural, shown};
 use splitbrain_lab::write_out;
 use splitbrain_scaling::MODEL_VERSION;
 
+use super::highlight::Highlight;
 use super::markdown::text;
 use crate::commands::foreign::printable;
 use crate::commands::{placeholders, places};
@@ -25,6 +26,7 @@ use note::DIRECTORY;
 pub(super) use model::DesignClaim;
 pub use note::DesignNote;
 
+pub(super) const HEADING: &str = "System designs";
 const GAME: &str = "portfolio/scaling.html";
 const NOTE_BYTES_MAX: u64 = 256 << 10;
 
@@ -100,6 +102,10 @@ impl Design {
         placeholders::has_content(&self.reasoning)
     }
 
+    fn is_complete(&self) -> bool {
+        self.run.claim.is_win() && self.has_reasoning()
+    }
+
     fn verdict(&self) -> String {
         let stars = self.run.claim.stars;
         let why = self.run.failure.as_ref().map(|why| text(why.trim_end_matches('.')));
@@ -154,9 +160,33 @@ pub(super) fn markdown(designs: &[Design]) -> String {
     sections.fold(introduction.into(), |all, section| all + &section)
 }
 
+/// Opens a portfolio with the first complete design that has a chart.
+pub(super) fn highlight(designs: &[Design]) -> Option<Highlight> {
+    let position = designs
+        .iter()
+        .position(|design| design.is_complete() && !design.run.bad_days.is_empty())?;
+    let run = &designs[position].run;
+    let survived = run.bad_days.iter().filter(|day| day.failure.is_none()).count();
+    Some(Highlight {
+        claim: format!(
+            "I designed a system that meets every goal of “{}” for ${} a month.",
+            run.title,
+            count(run.claim.cost)
+        ),
+        details: format!(
+            "In simulation, it survives {survived} of {}.",
+            plural(run.bad_days.len() as u64, "bad day")
+        ),
+        picture: chart_file(position),
+        description: "Requests served on time, on each bad day".into(),
+        quote: None,
+        section: HEADING.into(),
+    })
+}
+
 /// Counts the designs, as in `2 system designs (1 complete)`. A complete one wins and is explained.
 pub(super) fn counted(designs: &[Design]) -> Option<String> {
-    let complete = designs.iter().filter(|it| it.run.claim.is_win() && it.has_reasoning()).count();
+    let complete = designs.iter().filter(|design| design.is_complete()).count();
     let all = plural(designs.len() as u64, "system design");
     (!designs.is_empty()).then(|| format!("{all} ({complete} complete)"))
 }

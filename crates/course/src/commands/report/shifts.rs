@@ -2,6 +2,9 @@
 //!
 //! The latest attempt at each shift is listed once it has ended, even if it went badly.
 
+mod chart;
+mod entry;
+
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 use std::fs;
@@ -10,23 +13,23 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
 use splitbrain_core::Validity;
-use splitbrain_judges::show::visible::{count, plural, shown};
+use splitbrain_judges::show::visible::plural;
 use splitbrain_lab::{write_err, write_out};
 
-use super::incidents;
-use super::markdown::{code, text};
+use super::highlight::Highlight;
+use super::markdown::{anchor, text};
 use crate::commands::foreign::printable;
 use crate::commands::shift::{Shift, ShiftResult};
 use crate::commands::{postmortem, real};
+use crate::language::Language;
+use entry::{harm, medals};
 
-const MEDALS: usize = 3;
+pub(super) use entry::Entry;
+
 const SHOWN_IN_FULL: usize = 3;
-const TIMELINE_ROWS_MAX: usize = 16;
-const COMMAND_COLUMNS: usize = 100;
 const INTRODUCTION: &str = "In each shift, I was paged about a simulated web shop, and had to find \
     the cause in the running system. Harm is compared with the same outage when nobody acts. \
-    Attempts and hints are counted on my machine, so they can't be verified.\n\n\
-    | Shift | Cause | Customers harmed | Medals | Help |\n|---|---|---|---|---|\n";
+    Attempts and hints are counted on my machine, so they can't be verified.\n\n";
 const UNCONFINED: &str = "\
 warning: with --real, each shift runs its author's code and shell commands.
 They are NOT sandboxed, and can access your files.
@@ -55,7 +58,8 @@ pub(super) fn claims(root: &Path, stop: &AtomicBool) -> Result<Vec<ShiftResult>>
 pub(super) fn counted(claims: &[ShiftResult]) -> Option<String> {
     let won: usize = claims.iter().map(|it| it.medals().len()).sum();
     let all = plural(claims.len() as u64, "on-call shift");
-    (!claims.is_empty()).then(|| format!("{all} ({won} of {} medals)", MEDALS * claims.len()))
+    let available: usize = claims.iter().map(ShiftResult::medals_available).sum();
+    (!claims.is_empty()).then(|| format!("{all} ({won} of {available} medals)"))
 }
 
 /// Says which post-mortems are unfinished.
@@ -64,44 +68,74 @@ pub(super) fn advice(root: &Path, claims: &[ShiftResult]) -> String {
     files.filter_map(|file| postmortem::advice(root, &file)).collect()
 }
 
-/// The portfolio's section on the shifts. It is empty if there are none.
-pub(super) fn markdown(root: &Path, claims: &[ShiftResult]) -> Result<String> {
+/// The paragraph on what a reader needs to replay the shifts. It is empty if there are none.
+pub(super) fn requirements(claims: &[ShiftResult]) -> String {
     if claims.is_empty() {
-        return Ok(String::new());
+        return String::new();
     }
-    let mut shifts = Vec::new();
-    for claim in claims {
-        let shift = Shift::at(root, claim.seed);
-        let note = incidents::write_up(root, &shift.home().join(postmortem::FILE))?;
-        shifts.push((claim, shift, note));
+    let mut out =
+        String::from("\n\nReplaying a shift needs Linux, Python, PostgreSQL, Redis and curl.");
+    for (language, tool) in [(Language::Rust, "cargo"), (Language::JavaScript, "Node.js")] {
+        if claims.iter().any(|claim| claim.language == language) {
+            _ = write!(out, " A shift in {} also needs {tool}.", language.name());
+        }
     }
-    shifts.sort_by_key(|(claim, _, note)| Reverse((note.is_some(), claim.medals().len())));
+    out + " Their versions affect the timing, so the number of harmed customers can differ."
+}
+
+/// Reads each shift's files. Those with a post-mortem come first, and then those with more medals.
+pub(super) fn entries<'a>(root: &Path, claims: &'a [ShiftResult]) -> Result<Vec<Entry<'a>>> {
+    let entries = claims.iter().map(|claim| Entry::read(root, claim));
+    let mut entries = entries.collect::<Result<Vec<_>>>()?;
+    entries.sort_by_key(|entry| Reverse((entry.write_up.is_some(), entry.result.medals().len())));
+    Ok(entries)
+}
+
+pub(super) fn write_files(root: &Path, entries: &[Entry<'_>]) -> Result<()> {
+    entries.iter().take(SHOWN_IN_FULL).try_for_each(|entry| entry.write_files(root))
+}
+
+/// The best shift to open a portfolio with. One without the answer sheet is preferred.
+pub(super) fn highlight(entries: &[Entry<'_>]) -> Option<Highlight> {
+    let mut candidates: Vec<_> = entries.iter().take(SHOWN_IN_FULL).collect();
+    candidates.sort_by_key(|entry| entry.result.assistance.saw_answers);
+    candidates.into_iter().find_map(Entry::highlight)
+}
+
+/// The portfolio's section on the shifts. It is empty if there are none.
+pub(super) fn markdown(entries: &[Entry<'_>]) -> String {
+    if entries.is_empty() {
+        return String::new();
+    }
     let mut out = String::from(INTRODUCTION);
-    for (claim, shift, _) in &shifts {
+    if entries.len() > 1 {
+        out += &overview(entries);
+    }
+    out.extend(entries.iter().take(SHOWN_IN_FULL).map(Entry::markdown));
+    out
+}
+
+fn overview(entries: &[Entry<'_>]) -> String {
+    let mut table =
+        String::from("| Shift | Language | Customers harmed | Medals |\n|---|---|---|---|\n");
+    for (position, entry) in entries.iter().enumerate() {
+        let address = if position < SHOWN_IN_FULL {
+            format!("#{}", anchor(&entry.heading()))
+        } else {
+            entry.timeline.clone()
+        };
+        let result = entry.result;
         _ = writeln!(
-            out,
-            "| [{}]({}) | {} | {} | {} | {} |",
-            claim.seed,
-            shift.home().display(),
-            text(&claim.cause),
-            harm(claim),
-            medals(claim),
-            claim.assistance
+            table,
+            "| [{}]({address}) | {} | {} | {} ({}) |",
+            text(&result.cause),
+            result.language.name(),
+            harm(result),
+            medals(result),
+            result.assistance
         );
     }
-    for (ShiftResult { seed, cause, page, .. }, shift, note) in shifts.iter().take(SHOWN_IN_FULL) {
-        _ = write!(
-            out,
-            "\n### Shift {seed}: {}\n\n> {}\n\nWhat I did, in simulated time ([full \
-             timeline]({}/TIMELINE.md)):\n\n{}{}\n",
-            text(cause),
-            text(page),
-            shift.home().display(),
-            code("text", &timeline(&shift.timeline()?)),
-            note.as_deref().unwrap_or("*This shift has no post-mortem.*")
-        );
-    }
-    Ok(out)
+    table + "\n"
 }
 
 /// Returns how many claims are false, and how many are undecided. Only replays the shifts if it
@@ -142,43 +176,4 @@ pub(super) fn verify(
         }))?;
     }
     Ok((refuted, undecided))
-}
-
-fn harm(claim: &ShiftResult) -> String {
-    match claim.harmed.zip(claim.harmed_without_action) {
-        Some((own, baseline)) => format!("**{}** ({} if nobody acts)", count(own), count(baseline)),
-        None => "not measured".into(),
-    }
-}
-
-fn medals(claim: &ShiftResult) -> String {
-    let medals = claim.medals();
-    if medals.is_empty() { "no medals".into() } else { medals.join(", ") }
-}
-
-/// A long timeline keeps its start and its end, where the diagnosis and the repair usually are.
-fn timeline(actions: &[(u64, String)]) -> String {
-    let mut rows = Vec::from_iter(actions.iter().map(|(ms, command)| {
-        format!("{:>3}.{} s  {}", ms / 1000, ms % 1000 / 100, shown(command, COMMAND_COLUMNS))
-    }));
-    if let omitted @ 2.. = rows.len().saturating_sub(TIMELINE_ROWS_MAX) {
-        let start = TIMELINE_ROWS_MAX / 2;
-        rows.drain(start..start + omitted);
-        rows.insert(start, format!("         ({omitted} more actions)"));
-    }
-    rows.join("\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_long_timeline_keeps_both_ends() {
-        let actions = Vec::from_iter((1..=40).map(|it| (it * 500, format!("step {it}"))));
-        assert_eq!(timeline(&actions[..2]), "  0.5 s  step 1\n  1.0 s  step 2");
-        let long = timeline(&actions);
-        assert!(long.contains("step 8\n         (24 more actions)\n 16.5 s  step 33"), "{long}");
-        assert!(long.ends_with("step 40"), "{long}");
-    }
 }

@@ -72,12 +72,10 @@ impl Monitor {
                 .iter()
                 .any(|it| contains(it, word)),
         };
-        let matches = self
-            .traces
-            .all
-            .iter()
-            .rev()
-            .filter(|trace| words.iter().all(|word| trace.spans().any(|it| has(trace, it, word))));
+        let matches =
+            self.traces.all.iter().rev().filter(|trace| {
+                words.iter().all(|word| trace.spans().any(|it| has(trace, it, word)))
+            });
         let text = listing(matches.map(|trace| trace_rows(trace, words)), count, "traces");
         if text.contains('…') && !words.contains(&FULL) {
             return format!("{text}Add '{FULL}' to see every call and field.\n");
