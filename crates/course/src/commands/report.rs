@@ -6,7 +6,8 @@
 //! IDEA        The page lists the medals and the runs that won them. The digest of these runs is
 //!             the same on every machine. So anyone who doubts the page can run the same clusters
 //!             again.
-//! READ NEXT   report/claims.rs → portfolio.rs → page.rs → verify.rs; export.rs
+//! READ NEXT   report/claims.rs → opening.rs → portfolio.rs → links.rs → page.rs → verify.rs;
+//!             export.rs
 
 mod analyses;
 mod authorship;
@@ -16,9 +17,12 @@ mod design;
 mod diagram;
 mod export;
 mod exported;
+mod highlight;
 mod incidents;
+mod links;
 mod markdown;
 mod mechanisms;
+mod opening;
 mod page;
 mod playable;
 mod portfolio;
@@ -52,7 +56,8 @@ use super::real::extensions::Extension;
 use super::snapshot::{Links, Snapshot};
 use super::{Meter, extensions, grades, overview, places, postmortem, text_and_status};
 use crate::folder::Folder;
-use crate::project::{STORE, lessons};
+use crate::kind::{Harness, Package};
+use crate::project::{STORE, lessons, project, steps_and_exercises};
 use claims::{Claim, Claims};
 use export::Export;
 use portfolio::Portfolio;
@@ -129,13 +134,24 @@ pub fn report(options: &Report) -> Result<u8> {
     let (author, design) = (author.filter(|it| !it.is_empty()), design::sections(&lab.root)?);
     let is_claimed =
         |it: &Folder| folders.iter().any(|own| places::program(own) == places::program(it));
-    let repairs = repairs::chosen(&lab.root, &is_claimed)?;
+    let repairs = repairs::chosen(&lab.root, &|folder| is_claimed(folder) && !folder.is_warm_up())?;
+    let shifts = shifts::entries(&lab.root, &claims.shifts)?;
     let note = design::read(&lab.root, design::FILE)?.unwrap_or_default();
     let (lab, claims, folders, is_our_design) =
         (&lab, &claims, &*folders, authorship::is_our_text(&note));
     let store = Snapshot::of(&lab.root, lab.named(Some(STORE))?, Links::Skip);
-    let mut portfolio =
-        Portfolio { lab, claims, folders, store, author, design, is_our_design, repairs, designs };
+    let mut portfolio = Portfolio {
+        lab,
+        claims,
+        folders,
+        store,
+        author,
+        design,
+        is_our_design,
+        repairs,
+        designs,
+        shifts,
+    };
     if export.is_some() {
         portfolio.store = export::sources(&portfolio)?;
     }
@@ -149,16 +165,18 @@ pub fn report(options: &Report) -> Result<u8> {
         "Your portfolio has {}:\n\n  {README}\n  {PAGE}\n  {WORKFLOW}\n\n{}Publish this directory \
          as a git repository. Anyone can verify a clone with:\n\n  {}\n{}",
         contents(&portfolio),
-        leftover_instructions(&portfolio) + &advice(&portfolio),
+        omissions(&portfolio) + &leftover_instructions(&portfolio) + &advice(&portfolio),
         portfolio.command(),
-        if folders.iter().any(|it| it.is_step()) { EXPORT } else { "" }
+        if portfolio.has_store() { EXPORT } else { "" }
     ))?;
     Ok(0)
 }
 
 /// What the portfolio contains, such as `2 exercises, plus 1 library analysis`.
-fn contents(Portfolio { claims, folders, designs, .. }: &Portfolio<'_>) -> String {
-    let others = analyses::counted(overview::counted(folders), &claims.analyses);
+fn contents(portfolio: &Portfolio<'_>) -> String {
+    let Portfolio { claims, folders, designs, .. } = portfolio;
+    let shown: Vec<_> = folders.iter().copied().filter(|folder| portfolio.shows(folder)).collect();
+    let others = analyses::counted(overview::counted(&shown), &claims.analyses);
     let parts = [shifts::counted(&claims.shifts), Some(others), scaling::counted(designs)];
     listed(&Vec::from_iter(parts.into_iter().flatten().filter(|it| !it.is_empty())))
 }
@@ -183,18 +201,35 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
     if !portfolio.designs.is_empty() {
         scaling::write_files(&lab.root, &portfolio.designs)?;
     }
-    let text = portfolio.markdown()?;
-    let page = page::page(portfolio.title(), &markdown::html(&text, &lab.root), claims);
-    places::write(&lab.root.join(PAGE), page)?;
-    Readme::read(&lab.root)?.write(&lab.root, &text)?;
-    let (url, has_shop) =
-        (lab.state.splitbrain_url.as_deref(), portfolio.folders.iter().any(|it| it.is_shop()));
+    shifts::write_files(&lab.root, &portfolio.shifts)?;
+    let url = lab.state.splitbrain_url.as_deref();
+    let has_shop = portfolio.folders.iter().any(|folder| folder.kind.package == Package::Shop);
     repository::write_workflow(
         &lab.root,
         url,
         portfolio.command(),
         has_shop || !claims.analyses.is_empty() || !claims.shifts.is_empty(),
-    )
+    )?;
+    let text = opening::markdown(portfolio) + &portfolio.sections();
+    let published = links::publish(&lab.root, &text)?;
+    for warning in &published.warnings {
+        write_err(&format!("warning: {warning}\n"))?;
+    }
+    let html = markdown::html(&published.markdown, &lab.root);
+    places::write(&lab.root.join(PAGE), page::page(portfolio.title(), &html, claims))?;
+    Readme::read(&lab.root)?.write(&lab.root, &published.markdown)
+}
+
+/// Explains why the portfolio lacks an exercise, or a picture to open with.
+fn omissions(portfolio: &Portfolio<'_>) -> String {
+    let mut text = String::new();
+    for folder in portfolio.folders.iter().filter(|folder| !portfolio.shows(folder)) {
+        _ = writeln!(text, "It leaves out {}, which is only a warm-up.", folder.name);
+    }
+    if opening::highlight(portfolio).is_none() {
+        text += "To open it with a picture, mitigate an outage in: splitbrain watch shift\n";
+    }
+    text
 }
 
 /// What the portfolio lacks, and only the learner can add.
@@ -211,8 +246,9 @@ fn advice(
     if lab.state.splitbrain_url.is_none() {
         text += "To tell readers where to get splitbrain, add --splitbrain-url URL.\n";
     }
+    let (steps, _) = steps_and_exercises(folders);
     for (heading, section) in design::QUOTED.iter().zip(design) {
-        if section.is_empty() && folders.iter().any(|it| it.is_step()) {
+        if section.is_empty() && !steps.is_empty() {
             _ = writeln!(
                 text,
                 "{} has no text under the heading {heading}, or only a placeholder.",
@@ -220,7 +256,7 @@ fn advice(
             );
         }
     }
-    for folder in folders.iter().filter(|it| it.is_incident()) {
+    for folder in folders.iter().filter(|folder| folder.kind.hides_cause) {
         text += &postmortem::advice(&lab.root, &postmortem::file(folder)).unwrap_or_else(|| {
             format!("The runs for your post-mortem are in portfolio/{}/.\n", folder.name)
         });
@@ -244,8 +280,8 @@ fn advice(
 
 /// Names the files that still have the course's TODO comments for finished steps.
 fn leftover_instructions(Portfolio { lab, store, .. }: &Portfolio<'_>) -> String {
-    let finished = lessons().filter(|it| it.is_step() && lab.is_done(it));
-    let markers = Vec::from_iter(finished.map(|step| format!("TODO {}:", step.name)));
+    let finished = project().steps().filter(|step| lab.is_done(step));
+    let markers = Vec::from_iter(finished.map(|step| format!("{}:", step.layout.todo)));
     let mut text = String::new();
     for file in store.files.keys().filter(|file| store.is_code(file)) {
         if markers.iter().any(|marker| store.text(file).contains(marker)) {
@@ -279,7 +315,8 @@ fn graded(
              analysis, or a saved design in designs/"
         );
     }
-    if folders.iter().any(|it| it.is_step()) {
+    let (steps, _) = steps_and_exercises(&folders);
+    if !steps.is_empty() {
         claims.extensions = passing_extensions(lab, stop.flag())?;
     }
     lab.save()?;
@@ -296,7 +333,11 @@ fn graded_solutions(
     let tell = |name: &'static str, step| meter.show(name, step);
     let mut exam = Exam::new(session.style, stop, &tell);
     let (mut folders, mut claimed) = (Vec::new(), Vec::new());
-    for folder in lessons().filter(|it| scope == Scope::Everything || it.is_step()) {
+    for folder in lessons() {
+        let is_shared = folder.kind.package == Package::Store;
+        if scope == Scope::Store && !is_shared {
+            continue;
+        }
         let is_expected = may_pass(lab, folder);
         if !is_expected
             && (scope == Scope::Store || !unchecked::may_be_solved(lab, folder, &folders))
@@ -325,7 +366,7 @@ fn graded_solutions(
         if let Some(claim) = claim(lab, folder, &examined, stop)? {
             claimed.push(claim);
             folders.push(folder);
-        } else if is_expected || !folder.is_step() {
+        } else if is_expected || !is_shared {
             let name = folder.name;
             write_err(&format!(
                 "warning: left out {name}, which doesn't pass\n  To see why, run: splitbrain check {name}\n"
@@ -366,16 +407,19 @@ fn may_pass(lab: &Lab, folder: &Folder) -> bool {
         let is_listed = mechanisms::ALL.iter().any(|it| it.test == folder.name);
         return is_listed && lab.has(folder, Medal::Efficient);
     }
+    if lab.has(folder, Medal::Correct) {
+        return true;
+    }
+    let Some(stage) = folder.stage() else {
+        // A failed check takes the medals away, but the learner may have restored their fix since.
+        // Our solution only appears once an exercise has been solved.
+        return lab.root.join(places::solution(folder)).exists();
+    };
     // Steps share their program, so the work on one may have fixed another.
     let is_tried = lab.state.exercise.contains_key(folder.name) && lab.has_begun_project();
     // A server that was adopted early, for an extension, lacks the node that its tests need.
-    let is_adopted = |stage| lab.is_ours(stage) && (!folder.is_real() || lab.is_ready_for(stage));
-    // A failed check takes the medals away, but the learner may have restored their fix since.
-    // Our solution only appears once an exercise has been solved.
-    let was_solved = !folder.is_step() && lab.root.join(places::solution(folder)).exists();
-    was_solved
-        || lab.has(folder, Medal::Correct)
-        || folder.stage().is_some_and(|it| is_tried || is_adopted(it))
+    let can_run = folder.kind.harness != Harness::Servers || lab.is_ready_for(stage);
+    is_tried || (lab.is_ours(stage) && can_run)
 }
 
 /// Retests the extensions that have passed before.
