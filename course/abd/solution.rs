@@ -355,3 +355,17 @@ impl Operation {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<Abd>()
 }
+//|
+//| /// Run these with `cargo test --bin abd`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|
+//|     use super::*;
+//|
+//|     // Add a test with four nodes. How large is a majority then?
+//|     #[test]
+//|     fn three_nodes_behave_like_one_register() {
+//|         Test::<Abd>::new().nodes(3).seeds(0..20).run().assert_valid();
+//|     }
+//| }

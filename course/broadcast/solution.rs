@@ -167,3 +167,17 @@ impl Broadcast {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<Broadcast>()
 }
+//|
+//| /// Run these with `cargo test --bin broadcast`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|
+//|     use super::*;
+//|
+//|     // To check your own state too, add `.converges(|node| ...)` before `.run()`.
+//|     #[test]
+//|     fn three_nodes_receive_every_message() {
+//|         Test::<Broadcast>::new().nodes(3).seeds(0..20).run().assert_valid();
+//|     }
+//| }

@@ -57,3 +57,17 @@ impl Node for Echo {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<Echo>()
 }
+//|
+//| /// Run these with `cargo test --bin echo`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|
+//|     use super::*;
+//|
+//|     // Each seed is one simulated run. Try more seeds, or more nodes.
+//|     #[test]
+//|     fn one_node_returns_every_text() {
+//|         Test::<Echo>::new().nodes(1).seeds(0..10).run().assert_valid();
+//|     }
+//| }

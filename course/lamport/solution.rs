@@ -182,3 +182,19 @@ impl Chat {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<Chat>()
 }
+//|
+//| /// Run these with `cargo test --bin lamport`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|
+//|     use super::*;
+//|
+//|     // Once you have a clock, use `.always(name, |nodes| ...)` to assert that no node knows a post
+//|     // from its future.
+//|     #[test]
+//|     fn two_nodes_show_the_same_conversation() {
+//|         let test = Test::<Chat>::new().nodes(2).seeds(0..20);
+//|         test.converges(|chat| chat.posts.clone()).run().assert_valid();
+//|     }
+//| }

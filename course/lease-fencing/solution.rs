@@ -361,3 +361,17 @@ impl LockServer {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<Worker>()
 }
+//|
+//| /// Run these with `cargo test --bin lease-fencing`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|
+//|     use super::*;
+//|
+//|     // Add a test with more workers.
+//|     #[test]
+//|     fn no_update_is_lost_when_workers_pause() {
+//|         Test::<Worker>::new().nodes(4).seeds(0..20).run().assert_valid();
+//|     }
+//| }

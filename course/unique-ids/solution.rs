@@ -68,3 +68,17 @@ impl Node for UniqueIds {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<UniqueIds>()
 }
+//|
+//| /// Run these with `cargo test --bin unique-ids`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|
+//|     use super::*;
+//|
+//|     // Add a test for a single node. Can it fail, too?
+//|     #[test]
+//|     fn two_nodes_never_return_the_same_id() {
+//|         Test::<UniqueIds>::new().nodes(2).seeds(0..20).run().assert_valid();
+//|     }
+//| }

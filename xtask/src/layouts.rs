@@ -113,7 +113,7 @@ impl<'a> User<'a> {
         self.types("stage figure.txt film", 0, "")?;
         ensure!(fs::metadata(self.folder.join("film"))?.len() > 0, "the figure has no film");
         let lab = Self { folder: self.folder.join("lab"), target: self.target.clone(), ..*self };
-        self.types("init lab", 0, "exercises")?;
+        self.types("init lab", 0, "The path")?;
         let source = lab.folder.join("exercises/echo/echo.rs");
         fs::write(&source, "fn main() { let _: u64 = \"\"; }\n")?;
         lab.types("check echo", 3, "mismatched types")?;

@@ -51,3 +51,21 @@ async fn main() -> anyhow::Result<()> {
     let db = Arc::new(Db::new(&shop::variable("DATABASE_URL")?)?);
     shop::serve(Router::new().route("/payments", post(pay)).with_state(db)).await
 }
+//|
+//| /// Run these with `cargo test --bin charge` in the `shop` directory.
+//| #[cfg(test)]
+//| mod tests {
+//|     use axum::http::StatusCode;
+//|     use axum::response::IntoResponse;
+//|
+//|     use super::*;
+//|
+//|     // A handler is an ordinary async function. Add a key: what should happen with no database?
+//|     #[tokio::test]
+//|     async fn a_payment_without_a_key_is_rejected() -> anyhow::Result<()> {
+//|         let db = State(Arc::new(Db::new("host=/no-database user=shop")?));
+//|         let response = pay(db, HeaderMap::new(), Json(Payment { amount: 30 })).await;
+//|         assert_eq!(response.into_response().status(), StatusCode::BAD_REQUEST);
+//|         Ok(())
+//|     }
+//| }

@@ -76,3 +76,23 @@ async fn main() -> Result<()> {
     let routes = Router::new().route("/invoices/{id}", put(invoice));
     shop::serve(routes.with_state(Arc::new(Shop { db, redis }))).await
 }
+//|
+//| /// Run these with `cargo test --bin lock` in the `shop` directory.
+//| #[cfg(test)]
+//| mod tests {
+//|     use axum::http::StatusCode;
+//|     use axum::response::IntoResponse;
+//|
+//|     use super::*;
+//|
+//|     // Add a test that `lock` fails quickly if Redis is down, instead of retrying.
+//|     #[tokio::test]
+//|     async fn no_invoice_is_issued_during_an_outage() -> anyhow::Result<()> {
+//|         let db = Db::new("host=/no-database user=shop")?;
+//|         let redis = Redis::new("redis+unix:///no-redis")?;
+//|         let shop = State(Arc::new(Shop { db, redis }));
+//|         let response = invoice(shop, Path("invoice-1".into())).await.into_response();
+//|         assert_eq!(response.status(), StatusCode::SERVICE_UNAVAILABLE);
+//|         Ok(())
+//|     }
+//| }

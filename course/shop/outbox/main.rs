@@ -123,3 +123,23 @@ async fn main() -> Result<()> {
         ended = repeat(async || warehouse.consume().await) => ended,
     }
 }
+//|
+//| /// Run these with `cargo test --bin outbox` in the `shop` directory.
+//| #[cfg(test)]
+//| mod tests {
+//|     use axum::http::StatusCode;
+//|     use axum::response::IntoResponse;
+//|
+//|     use super::*;
+//|
+//|     // Add a test that `relay` reports an outage instead of hiding it.
+//|     #[tokio::test]
+//|     async fn an_order_is_not_confirmed_unless_it_is_stored() -> anyhow::Result<()> {
+//|         let db = Db::new("host=/no-database user=shop")?;
+//|         let redis = Redis::new("redis+unix:///no-redis")?;
+//|         let shop = State(Arc::new(Shop { db, redis }));
+//|         let response = order(shop, Path("order-1".into())).await.into_response();
+//|         assert_eq!(response.status(), StatusCode::SERVICE_UNAVAILABLE);
+//|         Ok(())
+//|     }
+//| }

@@ -56,3 +56,22 @@ async fn main() -> anyhow::Result<()> {
     let db = Arc::new(Db::new(&shop::variable("DATABASE_URL")?)?);
     shop::serve(Router::new().route("/orders/{id}", post(order)).with_state(db)).await
 }
+//|
+//| /// Run these with `cargo test --bin stock` in the `shop` directory.
+//| #[cfg(test)]
+//| mod tests {
+//|     use axum::http::StatusCode;
+//|     use axum::response::IntoResponse;
+//|
+//|     use super::*;
+//|
+//|     // Add a test for a negative quantity. Should that even reach the database?
+//|     #[tokio::test]
+//|     async fn a_database_outage_is_not_reported_as_sold_out() -> anyhow::Result<()> {
+//|         let db = State(Arc::new(Db::new("host=/no-database user=shop")?));
+//|         let tea = Order { buyer: "ann".into(), product: "tea".into(), quantity: 1 };
+//|         let response = order(db, Path("order-1".into()), Json(tea)).await.into_response();
+//|         assert_eq!(response.status(), StatusCode::SERVICE_UNAVAILABLE);
+//|         Ok(())
+//|     }
+//| }

@@ -115,6 +115,22 @@ impl Library {
         }))
     }
 
+    /// The command that compiles the library for [`Speed::Full`] ahead of time, or `None` if that
+    /// library is already in use.
+    ///
+    /// # Errors
+    /// When there is no compiler, or the user's cache cannot be written.
+    pub fn optimized_build() -> Result<Option<Command>> {
+        let workspace = workspace::program()?;
+        let profile = Speed::Full.profile(workspace.profile);
+        let is_in_use = if workspace.is_checkout {
+            profile == workspace.profile
+        } else {
+            workspace.target.join(OPTIMIZED).exists()
+        };
+        Ok((!is_in_use).then(|| command(&workspace, profile, &[])))
+    }
+
     /// The compiler that can link with the library.
     pub fn rustc(&self) -> Command {
         Command::new(&self.rustc)

@@ -150,7 +150,7 @@ pub(crate) enum Command {
     Grade(commands::Grade),
     /// Tools for exercise authors
     Dev(commands::Dev),
-    /// List the course tracks (in a lab), or the built-in nodes and their planted bugs
+    /// List the course's path (in a lab), or the built-in nodes and their planted bugs
     #[command(after_help = "Each entry shows a node's name, workload and description.")]
     List {
         /// Show only names that contain this text

@@ -11,6 +11,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, ensure};
 use splitbrain_core::NodeId;
 use splitbrain_course::commands as course;
+use splitbrain_course::folder::Folder;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_lab::write_out;
 use splitbrain_maelstrom::guest::SLOWDOWN;
@@ -49,6 +50,11 @@ pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
     );
     if options.bin.is_none() && course::is_store(options.node.as_deref()) {
         return learners_store(options, &interrupt);
+    }
+    if options.bin.is_none()
+        && let Some(exercise) = course::service_exercise(options.node.as_deref())
+    {
+        return learners_service(exercise, options, &interrupt);
     }
     if options.bin.is_none() && options.node.as_deref() == Some(course::BLOCK_HEADERS) {
         reject_options(course::BLOCK_HEADERS, options)?;
@@ -131,6 +137,31 @@ fn learners_store(options: &Serve, interrupt: &Interrupt) -> Result<u8> {
     );
     let servers = options.cluster.map_or_else(course::store_cluster_size, Ok)?;
     course::serve_store(servers, options.port, &options.data, interrupt.flag())
+}
+
+/// Runs a shop exercise with its databases, and makes it reachable on `localhost`.
+fn learners_service(
+    exercise: &'static Folder,
+    options: &Serve,
+    interrupt: &Interrupt,
+) -> Result<u8> {
+    let name = exercise.name;
+    ensure!(
+        matches!(options, Serve { cluster: None, id: None, probes: None, record: None, .. })
+            && options.data.as_os_str() == DATA,
+        "'splitbrain serve {name}' takes only --port"
+    );
+    let Some(service) = course::built_service(exercise, interrupt.flag())? else { return Ok(0) };
+    let greeting = |url: &str| {
+        format!(
+            "{name} is running at {url}. Try this in another terminal:\n\n{}\n\
+             Press Ctrl-C to stop. Each start uses your latest code and a fresh database.\n",
+            service.example.replace("URL", url)
+        )
+    };
+    let (system, machine) = (&service.system, service.machine);
+    splitbrain_stack_init::serve(system, machine, options.port, &greeting, interrupt.flag())?;
+    Ok(0)
 }
 
 /// Lets the kernel ping the program of the exercise `tap`.

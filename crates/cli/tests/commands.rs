@@ -4,6 +4,7 @@ mod campaign;
 mod lab;
 mod lab_designs;
 mod lab_miners;
+mod lab_path;
 mod lab_proxy;
 mod lab_servers;
 mod lockstep;

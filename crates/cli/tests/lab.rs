@@ -14,7 +14,7 @@ impl Lab {
         let lab = Self(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
         let _ = fs::remove_dir_all(&lab.0);
         fs::create_dir_all(&lab.0).expect("the target folder can be written");
-        lab.says("init .", 0, "exercises");
+        lab.says("init .", 0, "The path");
         lab
     }
 

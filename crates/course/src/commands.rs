@@ -48,6 +48,7 @@ mod paths;
 mod placeholders;
 mod places;
 mod postmortem;
+mod prebuild;
 mod prints;
 mod proof_checker;
 mod provided;
@@ -55,7 +56,9 @@ mod real;
 mod report;
 mod rerun;
 mod reset;
+mod route;
 mod served;
+mod served_service;
 mod shift;
 mod shop;
 mod shop_files;
@@ -108,6 +111,8 @@ pub use real::{Site, grade_servers};
 pub use report::{DesignNote, Report, Verify, report, verify};
 pub use reset::{Reset, reset};
 pub use served::served;
+#[doc(hidden)] // for the CLI
+pub use served_service::{Service, built_service, service_exercise};
 #[doc(hidden)] // for the CLI
 pub use shift::{ShiftCommand, run_shift_command, shift_arguments};
 #[doc(hidden)] // for the CLI
@@ -181,7 +186,7 @@ fn say(text: &str) -> Result<()> {
     Ok(write_out(&text)?)
 }
 
-/// Lists the tracks, and the exercises of the current one with their medals.
+/// Lists the path, or the current track, with its medals.
 pub fn list() -> Result<u8> {
     let lab = Lab::here()?;
     say(&overview::list(&lab))?;
@@ -191,7 +196,7 @@ pub fn list() -> Result<u8> {
 /// Shows the learner's progress.
 pub fn progress() -> Result<u8> {
     let lab = Lab::here()?;
-    say(&format!("{}\n{}", overview::everything(&lab), overview::bar(&lab)))?;
+    say(&format!("{}\n{}", overview::everything(&lab), overview::bar(&lab, route::Route::Path)))?;
     Ok(0)
 }
 

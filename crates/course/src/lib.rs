@@ -34,6 +34,7 @@ mod incident;
 pub mod kind;
 mod language;
 mod layout;
+mod learning_path;
 mod limits;
 mod measured;
 #[doc(hidden)] // for the gate

@@ -41,6 +41,7 @@ use crate::recipe::stream;
 use crate::run::world::{Found, RUNAWAY, TargetFinding, lost_and_duplicated, seek, without_load};
 use crate::{Detail, GOAL_MISSED, GROWS, OPEN_WORK, Planned, Recipe, Run, Subject, run};
 
+mod across_nodes;
 mod orders;
 mod programs;
 mod resample;
@@ -61,7 +62,7 @@ pub struct Effort {
     pub threads: usize,
     /// Whether a `LIVE-*` failure may be shrunk to a single node. Some nodes count the votes only
     /// when a vote arrives. Such a node never wins an election in a cluster of one node, but this
-    /// is no bug in a larger cluster.
+    /// is no bug in a larger cluster. The same setting applies to a failure of causal order.
     pub alone: bool,
 }
 
@@ -182,6 +183,7 @@ fn shrink_bounded(
         stop,
         sampling_key: Key::new(recipe.seed).derive(stream::SHRINKING),
         samples: 0,
+        updated_nodes_min: 0,
     };
     shrinker.bound_events();
     let minimal = shrinker.cut_to_minimal();
@@ -218,6 +220,8 @@ struct Shrinker<'a> {
     /// The random values for resampling. Each resampled recipe has a number, and its own stream.
     sampling_key: Key,
     samples: u64,
+    /// A smaller recipe's finding must name updates on at least this many nodes.
+    updated_nodes_min: usize,
 }
 
 /// The number of events that count as one run when shrinking looks for the finding `id`. If a node
@@ -246,6 +250,7 @@ impl Shrinker<'_> {
             let may_panic = panicked || recipe.config.nodes == nodes;
             let found = (is_new && orders::are_fair(recipe)).then(found).flatten();
             let found = found.filter(|it| it.last_words.is_none() || it.last_words == *last_words);
+            let found = found.filter(|found| found.updated_nodes >= self.updated_nodes_min);
             (found.filter(|found| may_panic || !found.panicked), events)
         };
         // After nine of ten removals, the finding has disappeared. So several candidates run in
@@ -325,6 +330,7 @@ impl Shrinker<'_> {
     /// first.
     fn cut_to_minimal(&mut self) -> bool {
         self.attempt(|recipe| recipe.health_check.clear());
+        self.prefer_failure_across_nodes();
         self.end_at_finding();
         self.keep_only_named();
         self.cut(1, 8);
@@ -507,8 +513,9 @@ impl Shrinker<'_> {
     /// are renumbered.
     fn cut_nodes(&mut self) {
         let nodes: Vec<NodeId> = (0..self.best.config.nodes).rev().map(NodeId).collect();
-        let is_about_progress = self.target.id.starts_with("LIVE-");
-        let fewest = if is_about_progress && !self.effort.alone { 2 } else { 1 };
+        let id = self.target.id;
+        let needs_peer = id.starts_with("LIVE-") || across_nodes::is_about_causality(id);
+        let fewest = if needs_peer && !self.effort.alone { 2 } else { 1 };
         let fewest = programs::fewest_nodes(&self.best).max(fewest);
         let (subject, target) = (self.subject, self.target);
         let fails_calmly = |recipe: &Recipe| {

@@ -31,7 +31,7 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_stack_model::config::STARTER;
 use splitbrain_stack_run::output::write_out;
 
-pub use client::visit::{ClientOptions, ClientSource, move_secrets};
+pub use client::visit::{ClientOptions, ClientSource, move_secrets, serve};
 use client::{har, openapi, visit};
 use files::Changes;
 use project::Project;

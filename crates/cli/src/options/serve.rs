@@ -15,9 +15,9 @@ pub(crate) const PORT: u16 = 7001;
 #[derive(Args, Debug)]
 pub(crate) struct Serve {
     /// The node to serve. raft is a key-value store for Redis clients; other nodes accept JSON. In
-    /// a lab directory, this can also be an exercise or 'store'. The overload and balancer
-    /// exercises run as HTTP proxies, and block-headers checks a pasted Bitcoin proof [default: the
-    /// current exercise]
+    /// a lab directory, this can also be an exercise or 'store'. Shop exercises run as web
+    /// services, overload and balancer run as HTTP proxies, and block-headers checks a pasted
+    /// Bitcoin proof [default: the current exercise]
     #[arg(value_name = "NODE|EXERCISE")]
     pub(crate) node: Option<String>,
     /// The number of servers to start on this machine [default: 3]

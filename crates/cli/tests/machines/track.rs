@@ -6,8 +6,10 @@
 #![expect(clippy::disallowed_methods, reason = "the user of the tests chooses what is tested")]
 
 use std::fs;
+use std::io::{BufRead, BufReader};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use splitbrain_builder::Patch;
 use splitbrain_course::folder::Folder;
@@ -79,6 +81,38 @@ fn skeletons_and_solutions_have_no_warnings() {
     let mypy = format!("mypy --config-file='{ROOT}/.ci/mypy.ini'");
     sh(&lab.join("shop"), &format!("for it in */customer.py; do {mypy} client.py $it; done"));
     sh(&lab.join("shop"), &format!("for it in */.test; do {mypy} oncall.py $it/*.py; done"));
+}
+
+#[test]
+fn the_tests_in_the_starters_pass() {
+    let lab = lab("track-starter-tests");
+    let bins = "--bin charge --bin stock --bin outbox --bin lock";
+    let test = format!("env -u CARGO_TARGET_DIR cargo test --locked {bins} > tests.txt");
+    sh(&lab.join("shop"), &test);
+    let results = fs::read_to_string(lab.join("shop/tests.txt")).unwrap();
+    assert_eq!(results.matches("ok. 1 passed").count(), 4, "{results}");
+}
+
+#[test]
+fn a_served_exercise_responds_to_its_example() {
+    let (lab, first) = (lab("track-serve"), &exercises()[0]);
+    let receipts = || {
+        let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let mut serve = Command::new(SPLITBRAIN);
+        serve.current_dir(&lab).args(["serve", first.name, "--port", &free.port().to_string()]);
+        let mut server = serve.stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(server.stdout.take().unwrap()).lines().map(Result::unwrap);
+        let example = lines.by_ref().skip_while(|line| !line.contains("curl"));
+        let example = Vec::from_iter(example.take_while(|line| !line.is_empty())).join("\n");
+        let send = || Command::new("sh").args(["-c", &example]).output().unwrap().stdout;
+        let responses = [send(), send()].map(|body| String::from_utf8(body).unwrap());
+        sh(&lab, &format!("kill -INT {}", server.id()));
+        assert!(server.wait().unwrap().success());
+        responses
+    };
+    assert_eq!(receipts(), [r#"{"receipt":7001}"#, r#"{"receipt":7002}"#]);
+    put(&lab, first, &first.shop_solution(Language::Rust));
+    assert_eq!(receipts(), [r#"{"receipt":7001}"#; 2]);
 }
 
 #[test]

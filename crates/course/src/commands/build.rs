@@ -140,10 +140,7 @@ impl Build<'_> {
         desk: &Path,
         level: i64,
     ) -> Result<Option<Built>> {
-        // After an install, the first track uses the library that is quickest to compile.
-        let is_advanced = workspace::checkout().is_none() && !tracks()[0].has(self.folder.name);
-        let is_demanding = level > 0 || is_advanced || self.folder.needs_transactions();
-        let speed = if is_demanding { Speed::Full } else { Speed::Any };
+        let speed = if level > 0 { Speed::Full } else { library_speed(self.folder) };
         let more = [target.more, &topics::used(|name| self.snapshot.mentions(name))].concat();
         let library = self.preparing(|tell| Library::find(speed, &more, self.stop, tell))?;
         let Some(library) = library else { return Ok(Some(Err(Outcome::Stopped))) };
@@ -192,7 +189,11 @@ impl Build<'_> {
             Some(foreign) => foreign.cargo(&package)?,
             None => Command::new("cargo"),
         };
-        cargo.current_dir(package).args(["rustc", "--bin", target.name, "--target-dir"]).arg(desk);
+        // The learner's own Cargo commands compile the same dependencies, so share their output.
+        let is_shared = self.foreign.is_none() && files == self.root && desk.starts_with(self.root);
+        let output = if is_shared { package.join("target") } else { desk.to_owned() };
+        cargo.current_dir(package).args(["rustc", "--bin", target.name, "--target-dir"]);
+        cargo.arg(&output);
         self.for_people(&mut cargo);
         let directory = self.folder.layout.package;
         if !directory.is_empty() {
@@ -200,7 +201,15 @@ impl Build<'_> {
             cargo.arg("--").arg(format!("--remap-path-prefix=src={directory}/src"));
         }
         workspace::forget_this_package(&mut cargo);
-        self.compile("cargo", &mut cargo, desk.join("debug").join(target.name))
+        match self.compile("cargo", &mut cargo, output.join("debug").join(target.name))? {
+            // There, the learner's next build would replace it.
+            Ok(program) if is_shared => {
+                let copy = desk.join(target.name);
+                install(&program, &copy)?;
+                Ok(Ok(copy))
+            }
+            built => Ok(built),
+        }
     }
 
     fn manifest_of_copy(&self, target: Target<'_>) -> Result<String> {
@@ -311,6 +320,31 @@ impl Build<'_> {
     fn stamp(&self) -> String {
         let own = (self.snapshot.version(), &self.snapshot.manifest, self.root);
         format!("{} {:016x} ", splitbrain_sources::fingerprint(), Fingerprint::of(&own).0)
+    }
+}
+
+/// Copies a program. An earlier one may still be running, so it is not overwritten.
+pub(super) fn install(program: &Path, place: &Path) -> Result<()> {
+    _ = fs::remove_file(place);
+    place.parent().map_or(Ok(()), fs::create_dir_all)?;
+    Ok(fs::copy(program, place).map(drop)?)
+}
+
+/// The library that a program links with, unless its learner has raised the optimization level.
+pub(super) fn library_speed(folder: &Folder) -> Speed {
+    // After an install, the first track uses the library that is quickest to compile.
+    let is_advanced = workspace::checkout().is_none() && !tracks()[0].has(folder.name);
+    if is_advanced || folder.needs_transactions() { Speed::Full } else { Speed::Any }
+}
+
+/// What has to be compiled once before a program can be built.
+pub(super) fn dependencies(folder: &Folder) -> &'static str {
+    match folder.kind.package {
+        Package::Shop => "axum and tokio",
+        Package::Exercises | Package::Store => match library_speed(folder) {
+            Speed::Any => "the simulator",
+            Speed::Full => "the optimized simulator",
+        },
     }
 }
 

@@ -8,7 +8,7 @@ use splitbrain_lab::write_out;
 
 use super::files::{is_current, write_files};
 use super::lab::{Lab, State};
-use super::paths::{GO_ON_CALL, paths};
+use super::overview;
 use crate::folder::exercises;
 
 /// Creates the folder, with every exercise in it.
@@ -34,16 +34,12 @@ pub(super) fn init(folder: &Path) -> Result<u8> {
     let lab = make(folder)?;
     let first = exercises().first().context("there are no exercises")?;
     write_out(&format!(
-        "{} has {} exercises in short tracks. The first takes {} minutes:\n\n\
-         {}  cd {}\n  splitbrain\n\n{}\
-         To do the shop in JavaScript, run: splitbrain reset shop --language javascript\n\
-         {GO_ON_CALL}",
+        "Created {}.\n\n{}\nThe first exercise takes {} minutes. To start:\n{}  cd {}\n  splitbrain\n",
         folder.display(),
-        exercises().len() + crate::shop::all().len(),
+        overview::path::table(&lab),
         first.settings.minutes,
         path_command().unwrap_or_default(),
         shell_word(folder),
-        paths(&lab),
     ))?;
     Ok(0)
 }

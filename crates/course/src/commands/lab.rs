@@ -315,7 +315,8 @@ impl Lab {
         self.state.adopted.iter().any(|it| it.interface && it.stage == stage.name)
     }
 
-    fn is_open(&self, folder: &Folder) -> bool {
+    /// Whether the learner has neither solved it nor adopted our version.
+    pub(crate) fn is_open(&self, folder: &Folder) -> bool {
         !self.is_done(folder) && !folder.stage().is_some_and(|stage| self.is_ours(stage))
     }
 

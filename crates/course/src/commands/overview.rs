@@ -1,4 +1,6 @@
-//! How far a learner is: the lists of tracks, exercises and stages, and the progress bar.
+//! How far a learner is: the path, the other tracks, and the progress bar.
+
+pub(super) mod path;
 
 use std::fmt::Write as _;
 
@@ -7,36 +9,63 @@ use splitbrain_lab::grade::Medal;
 
 use super::analysis::{Analysis, DIRECTORY, GUIDED};
 use super::lab::Lab;
-use super::paths::{hours, paths};
+use super::paths::hours;
+use super::route::{self, Route};
 use super::{places, shift};
 use crate::folder::Folder;
+use crate::learning_path::{position, stops};
 use crate::project::{STORE, project, steps_and_exercises};
+use crate::shop::incidents;
 use crate::tracks::{Track, tracks};
 
 /// What the stars of a list mean.
 pub(super) const LEGEND: &str =
     "\n  *.. correct   .*. efficient   ..* proven or tested   o earned by older code\n";
 
-const MORE: &str = "  Run 'splitbrain progress' to see every track and exercise.\n";
+const MORE: &str = "  More: 'splitbrain progress' lists every other track and exercise.\n";
 
 /// The width of the progress bar.
 const BAR: usize = 20;
+/// The width of the column with the names.
+const NAME_WIDTH: usize = 20;
 
-/// The suggested paths, and the current track with its medals.
+/// The path on one screen. For a learner who is in the store or off the path, their track instead.
 pub(super) fn list(lab: &Lab) -> String {
-    let current = tracks().iter().find(|track| track.has(&lab.state.current));
-    let text = current.map(|track| whole(lab, track)).unwrap_or_default();
-    let text = text + LEGEND.trim_start_matches('\n') + "  " + &shift::invitation(&lab.root) + MORE;
-    // The steps of a stage fill the screen.
-    if current.is_some_and(Track::is_project) { text } else { paths(lab) + &text }
+    let track = lab.current().ok().and_then(|current| {
+        let track = Track::of(current);
+        (track.is_project() || position(current).is_none()).then_some(track)
+    });
+    let table = match track {
+        // The steps of a stage fill the screen.
+        Some(track) if track.is_project() => stages(lab),
+        Some(track) => {
+            format!("{}  {}", section(lab, track, &track.lessons), shift::invitation(&lab.root))
+        }
+        None => path::table(lab),
+    };
+    format!("{table}{}{}{MORE}", LEGEND.trim_start_matches('\n'), path::next_command(lab))
 }
 
-/// All exercises and stages with their medals.
+/// The path, followed by everything that is not on it.
 pub(super) fn everything(lab: &Lab) -> String {
-    tracks().iter().map(|track| whole(lab, track)).collect::<Vec<_>>().join("\n")
-        + &shift::overview(&lab.root)
-        + &analyses(lab)
-        + LEGEND
+    let mut text = path::table(lab) + "\nMore\n";
+    for track in tracks() {
+        let others = track.lessons.iter().copied().filter(|folder| position(folder).is_none());
+        let others = Vec::from_iter(others);
+        text += "\n";
+        text += &if track.is_project() { stages(lab) } else { section(lab, track, &others) };
+        if incidents().iter().any(|incident| track.has(incident.name)) {
+            text += &shifts(lab);
+        }
+    }
+    text + &analyses(lab) + LEGEND + &path::next_command(lab)
+}
+
+/// The shifts as further rows of the on-call track. Their own heading becomes a note below them.
+fn shifts(lab: &Lab) -> String {
+    let overview = shift::overview(&lab.root);
+    let (heading, rows) = overview.trim_start().split_once('\n').unwrap_or_default();
+    format!("{rows}       {heading}\n")
 }
 
 fn analyses(lab: &Lab) -> String {
@@ -48,14 +77,12 @@ fn analyses(lab: &Lab) -> String {
     text
 }
 
-fn whole(lab: &Lab, track: &Track) -> String {
-    if track.is_project() {
-        return stages(lab);
-    }
-    let rows: String = track.lessons.iter().map(|folder| row(lab, folder, "")).collect();
+/// These exercises, under the title of their track.
+fn section(lab: &Lab, track: &Track, lessons: &[&Folder]) -> String {
+    let rows: String = lessons.iter().map(|folder| row(lab, folder, "")).collect();
     let after = track.after.as_ref().or((!track.alone).then_some(&tracks()[0].title));
     let after = after.map(|title| format!(", best after {title}")).unwrap_or_default();
-    let hours = plural(hours(&track.lessons).into(), "hour");
+    let hours = plural(hours(lessons).into(), "hour");
     format!("  {} ({hours}{after})\n{rows}", track.title)
 }
 
@@ -83,27 +110,31 @@ fn stages(lab: &Lab) -> String {
 
 fn row(lab: &Lab, folder: &Folder, indent: &str) -> String {
     let sign = if folder.name == lab.state.current { '>' } else { ' ' };
-    format!("{sign} {indent}{}\n", padded(lab, folder, 20 - indent.len()))
+    format!("{sign} {indent}{}\n", padded(lab, folder, NAME_WIDTH - indent.len()))
 }
 
 /// One line about an exercise or a step.
 pub(super) fn entry(lab: &Lab, folder: &Folder) -> String {
-    padded(lab, folder, 20)
+    padded(lab, folder, NAME_WIDTH)
 }
 
 fn padded(lab: &Lab, folder: &Folder, room: usize) -> String {
-    let Folder { name, settings, .. } = folder;
-    format!("{}  {name:<room$} {:>3} min  {}", stars(lab, folder), settings.minutes, settings.title)
+    let stars = String::from_iter(Medal::ALL.map(|medal| star(lab, folder, medal)));
+    columns(&stars, folder.name, room, folder.settings.minutes, &folder.settings.title)
 }
 
-fn stars(lab: &Lab, folder: &Folder) -> String {
-    let held = lab.held(folder);
-    let won = |medal: &Medal| match (held.contains(medal), lab.has(folder, *medal)) {
-        (true, _) => '*',
-        (false, true) => 'o',
-        (false, false) => '.',
-    };
-    Medal::ALL.iter().map(won).collect()
+fn columns(stars: &str, name: &str, room: usize, minutes: u32, title: &str) -> String {
+    format!("{stars}  {name:<room$} {minutes:>3} min  {title}")
+}
+
+fn star(lab: &Lab, folder: &Folder, medal: Medal) -> char {
+    if !lab.has(folder, medal) {
+        '.'
+    } else if lab.held(folder).contains(&medal) {
+        '*'
+    } else {
+        'o'
+    }
 }
 
 /// `2 exercises and 1 step`
@@ -114,13 +145,17 @@ pub(super) fn counted(folders: &[&Folder]) -> String {
     kinds.collect::<Vec<_>>().join(" and ")
 }
 
-/// `Progress: [#######>------------] 3/8   exercises/broadcast/broadcast.rs`: three exercises of
-/// this track are done, by any version. In the project, the bar names the text of the stage.
-pub(super) fn bar(lab: &Lab) -> String {
+/// `Progress: [#######>------------] 3/8   exercises/broadcast/broadcast.rs`: three stops of the
+/// path, or exercises of this track, are done. In the project, the bar names the text of the stage.
+pub(super) fn bar(lab: &Lab, route: Route) -> String {
     let Ok(current) = lab.current() else { return String::new() };
-    let track = &Track::of(current).lessons;
     let place = current.stage().map_or_else(|| places::main(&lab.root, current), places::text);
-    let (all, done) = (track.len(), track.iter().filter(|folder| lab.is_done(folder)).count());
+    let (done, all) = if route.position(current).is_some() {
+        (stops().iter().filter(|stop| !route::is_open(lab, **stop)).count(), stops().len())
+    } else {
+        let track = &Track::of(current).lessons;
+        (track.iter().filter(|folder| lab.is_done(folder)).count(), track.len())
+    };
     let filled = (BAR * done).checked_div(all).unwrap_or(0).max(done.min(1));
     let mut bar = "#".repeat(filled);
     if filled < BAR {
@@ -140,18 +175,37 @@ mod tests {
     use super::super::lab::{Record, State};
     use super::*;
     use crate::folder::exercises;
+    use crate::project::lessons;
+
+    fn lab_at(current: &str) -> Lab {
+        let state = State { current: current.into(), ..State::default() };
+        Lab { root: std::env::temp_dir().join("splitbrain-none"), state }
+    }
 
     #[test]
-    fn the_list_fits_a_screen_and_starts_with_three_paths() {
-        for current in exercises() {
-            let state = State { current: current.name.into(), ..State::default() };
-            let text = list(&Lab { root: std::env::temp_dir().join("splitbrain-none"), state });
+    fn the_list_fits_a_screen_and_says_how_to_continue_the_path() {
+        for current in lessons() {
+            let text = list(&lab_at(current.name));
             assert!(text.lines().count() < 24 && text.lines().all(|it| it.len() <= 80), "{text}");
-            assert!(text.contains(&format!("> ...  {} ", current.name)), "{text}");
-            for first in ["shop-charge", "echo", "store"] {
-                assert!(text.contains(&format!("splitbrain watch {first}\n")), "{text}");
-            }
+            let marked = text.lines().find(|line| line.starts_with('>')).unwrap();
+            assert!(marked.contains(&format!("...  {} ", current.name)), "{text}");
+            let next = if position(current).is_some() { current.name } else { "echo" };
+            assert!(text.contains(&format!("path: splitbrain watch {next}\n")), "{text}");
         }
+    }
+
+    #[test]
+    fn progress_leads_with_the_path_and_has_one_on_call_section() {
+        let text = everything(&lab_at("echo"));
+        let (path, more) = text.split_once("\nMore\n").unwrap();
+        for exercise in exercises().iter().chain(crate::shop::all()) {
+            let row = format!("...  {} ", exercise.name);
+            assert_eq!(path.contains(&row), position(exercise).is_some(), "{row}");
+            assert_eq!(more.contains(&row), position(exercise).is_none(), "{row}");
+        }
+        let on_call = more.split("\n\n").find(|section| section.contains("shop-errors")).unwrap();
+        assert!(on_call.contains("splitbrain watch shift"), "{on_call}");
+        assert_eq!(text.matches("splitbrain watch shift").count(), 1, "{text}");
     }
 
     fn grades([correct, efficient, proven]: [&str; 3]) -> Graded {
@@ -179,10 +233,10 @@ mod tests {
         };
         save("echo.rs", "first");
         assert_eq!(grade(&mut lab, ["won"; 3]), "***");
-        assert!(bar(&lab).contains("] 1/"));
+        assert!(bar(&lab, Route::Path).contains("] 1/"));
         save("echo.rs", "second");
         assert_eq!(stars(), "ooo");
-        assert!(bar(&lab).contains("] 1/"), "a save takes no progress away");
+        assert!(bar(&lab, Route::Path).contains("] 1/"), "a save takes no progress away");
         assert_eq!(grade(&mut lab, ["won", "missed", "open"]), "*oo");
         save("echo.rs", "first");
         save("echo.rs.1", "a copy is no part of the program");

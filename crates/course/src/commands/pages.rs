@@ -9,6 +9,7 @@ use splitbrain_lab::grade::{Graded, Medal, Standing, Without};
 use splitbrain_lab::{Colour, Style, runs};
 use splitbrain_sim::measures::Cost;
 
+use super::build::dependencies;
 use super::difference::of_files;
 use super::fold::row;
 use super::function::trial;
@@ -28,7 +29,10 @@ pub(super) fn step(name: &str, step: Step) -> String {
         Step::Building => format!("building {name} ..."),
         Step::Preparing(done, of, elapsed) => {
             let seconds = elapsed.as_secs();
-            format!("first build: {done} of {of} crates, {seconds} s; later builds take seconds")
+            let folder =
+                lessons().find(|folder| [folder.name, folder.layout.program].contains(&name));
+            let subject = folder.map_or("dependencies", dependencies);
+            format!("compiling {subject} once: {done} of {of} crates, {seconds} s ...")
         }
         Step::Running(done, worlds) if done < worlds => {
             format!("{name}: {done} of {worlds} {}s ...", trial(name))
@@ -251,7 +255,7 @@ const KEYS: [(char, &str); 17] = [
     ('f', "describe a bug you fixed"),
     ('?', "show this help"),
     ('n', "go to the next exercise"),
-    ('l', "list all exercises"),
+    ('l', "list the path and more"),
     ('c', "retest solved exercises"),
     ('x', "restore the original file"),
     ('q', "quit"),

@@ -9,8 +9,11 @@
 //!             line shows what the learner can do next.
 //! READ NEXT   watch/keys.rs → watch/view.rs → watch/steps.rs
 
+mod background;
 mod keys;
 mod lines;
+mod list;
+mod onward;
 mod steps;
 mod task;
 mod view;
@@ -30,6 +33,7 @@ use splitbrain_lab::{Style, write_out};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_sim::Choice;
 
+use super::build::dependencies;
 use super::edition::Edition;
 use super::exam::{Exam, Examined};
 use super::fold::fold;
@@ -37,20 +41,21 @@ use super::lab::{Lab, Record};
 use super::outcome::{Outcome, Step};
 use super::rerun::Rerun;
 use super::reset::{blank_page, reset_exercise};
+use super::route::Route;
 use super::snapshot::{Snapshot, Version};
 use super::store_servers::milestone;
 use super::{
-    desk, give_hints, note, overview, page_columns, pages, places, solutions, style,
+    desk, give_hints, note, overview, page_columns, pages, places, prebuild, solutions, style,
     text_and_status,
 };
 use crate::folder::Folder;
-use crate::kind::Package;
-use crate::project::lessons;
-use crate::project::{Files, STORE};
-use crate::tracks::Track;
+use crate::learning_path::Stop;
+use crate::project::{Files, lessons};
+use background::{Background, Status};
 use keys::{Key, Keyboard, Size};
+use list::List;
 use steps::Steps;
-use view::{List, Next, Text, View};
+use view::{Next, Text, View};
 
 /// An event for the loop.
 enum Event {
@@ -59,6 +64,8 @@ enum Event {
     /// A solved exercise was graded again.
     Checked(u64, Box<Examined>),
     Done(u64, Result<Box<Examined>>),
+    /// A background build has made progress, or has ended.
+    Background(Option<Status>),
 }
 
 /// How often the files are read.
@@ -79,8 +86,19 @@ pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> 
     std::env::set_current_dir(&lab.root).context("failed to change to the lab directory")?;
     let (sender, receiver) = channel();
     let keyboard = Keyboard::open(sender.clone());
+    // In a checkout, Cargo may replace the executable later, after which its path is unknown.
+    let executable = std::env::current_exe();
+    let background = (keyboard.is_some() && Background::is_enabled()).then(|| {
+        let sender = sender.clone();
+        Background::new(move |status| _ = sender.send(Event::Background(status)))
+    });
     let mut watch = Watch {
         folder,
+        route: Route::for_argument(name),
+        background,
+        prebuilding: None,
+        has_planned_builds: false,
+        leaving_for: None,
         seen: lab.snapshot(folder),
         lab,
         style: style(),
@@ -103,9 +121,15 @@ pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> 
     let interrupt = Interrupt::on_signals()?;
     watch.start(Asked::Usual)?;
     let ended = watch.follow(&receiver, interrupt.flag());
+    // The job may be waiting for a background build, so that has to stop first.
+    watch.background = None;
     watch.end(&receiver);
     desk::clear();
-    ended
+    match watch.leaving_for {
+        Some(Stop::Shift(_)) => onward::start_shift(&executable?),
+        Some(Stop::Analysis) => onward::start_analysis(),
+        Some(Stop::Lesson(_)) | None => ended,
+    }
 }
 
 const NO_HINT: &str = "there is no hint for this error; fix it and save to run the tests\n";
@@ -130,6 +154,14 @@ enum Asked {
 struct Watch {
     lab: Lab,
     folder: &'static Folder,
+    route: Route,
+    /// Only a terminal session builds in the background.
+    background: Option<Background>,
+    prebuilding: Option<Status>,
+    /// Whether the builds that follow the current exercise have been queued.
+    has_planned_builds: bool,
+    /// The shift or analysis that starts when the loop ends.
+    leaving_for: Option<Stop>,
     style: Style,
     sender: Sender<Event>,
     keyboard: Option<Keyboard>,
@@ -182,6 +214,7 @@ impl Watch {
                 Ok(Event::Done(job, examined)) if job == self.job => {
                     self.on_done(*examined?)?;
                 }
+                Ok(Event::Background(status)) => self.on_background(status)?,
                 Ok(Event::Step(..) | Event::Checked(..) | Event::Done(..))
                 | Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return Ok(0),
@@ -192,6 +225,7 @@ impl Watch {
             if self.is_saved() {
                 self.start(Asked::Usual)?;
             }
+            self.show_awaited_build()?;
             let size = self.keyboard.as_ref().map(Keyboard::size);
             if size != self.size {
                 self.size = size;
@@ -271,6 +305,35 @@ impl Watch {
         Ok(write_out(&format!("\r\x1b[2K{text}"))?)
     }
 
+    /// Queues the builds for what comes next. They wait for a verdict, so as not to delay it.
+    fn plan_builds(&mut self) {
+        let Some(background) = &mut self.background else { return };
+        if !std::mem::replace(&mut self.has_planned_builds, true) {
+            let upcoming = self.route.upcoming(&self.lab, self.folder);
+            background.extend(prebuild::plan(&self.lab, self.folder, &upcoming));
+        }
+    }
+
+    /// Redraws only when a build starts or ends, because that clears the learner's selection.
+    fn on_background(&mut self, status: Option<Status>) -> Result<()> {
+        let subject = |status: Option<Status>| status.map(|status| status.subject);
+        let has_changed = subject(status) != subject(self.prebuilding);
+        self.prebuilding = status;
+        if has_changed && self.view.is_none() { self.draw() } else { Ok(()) }
+    }
+
+    /// Shows the background build's progress as the job's own, if the job is waiting for it.
+    fn show_awaited_build(&mut self) -> Result<()> {
+        let Some((name, shown @ (Step::Building | Step::Preparing(..)))) = self.doing else {
+            return Ok(());
+        };
+        let awaited = self.prebuilding.filter(|build| build.subject == dependencies(self.folder));
+        match awaited.map(|build| build.step()) {
+            Some(step) if step != shown => self.on_step(name, step),
+            _ => Ok(()),
+        }
+    }
+
     /// Whether the library is compiling, which leaves time to read the task.
     fn is_preparing(&self) -> bool {
         matches!(self.doing, Some((_, Step::Preparing(..))))
@@ -299,7 +362,9 @@ impl Watch {
         }
         self.judged = Some(examined.snapshot.version());
         self.outcome = Some(examined.outcome);
-        self.draw()
+        self.draw()?;
+        self.plan_builds();
+        Ok(())
     }
 
     /// Changes the learner's progress. If it cannot be saved, a line on the screen says so.
@@ -368,7 +433,9 @@ impl Watch {
         } else {
             String::new()
         };
-        let below = format!("{replay}{below}{}{last}", overview::bar(&self.lab));
+        let prebuilding = self.prebuilding.map(|build| build.line()).unwrap_or_default();
+        let bar = overview::bar(&self.lab, self.route);
+        let below = format!("{replay}{below}{prebuilding}{bar}{last}");
         let Some(size) = size else { return self.verdict_text() + &below };
         let (text, below) = (fold(&self.verdict_text(), size.columns), fold(&below, size.columns));
         // If there is no room for everything, the end of the verdict is cut off, and its beginning
@@ -396,24 +463,10 @@ impl Watch {
         if !held.contains(&Medal::Correct) || !self.passes() {
             return String::new();
         }
-        let kind = self.folder.kind.texts.noun;
-        let next = match self.lab.next(self.folder) {
-            _ if !self.lab.is_done(self.folder) => {
-                "You need that medal to unlock the next step.".into()
-            }
-            Some(next) if next.kind.package == Package::Store && self.folder.stage().is_none() => {
-                format!("Press n for the project: {STORE}/README.md.")
-            }
-            Some(next) if !Track::of(self.folder).has(next.name) => {
-                let title = &Track::of(next).title;
-                format!("This track is done: press n for \"{title}\", or l for all tracks.")
-            }
-            Some(next) => format!("Press n for the next {kind}: {}.", next.name),
-            None => {
-                format!(
-                    "That was the last {kind}. Run 'splitbrain report' to create your portfolio."
-                )
-            }
+        let next = if self.lab.is_done(self.folder) {
+            onward::invitation(&self.lab, self.folder, self.next())
+        } else {
+            "You need that medal to unlock the next step.".into()
         };
         if !held.contains(&Medal::Efficient) {
             return format!("  To earn 'efficient', keep every cost within its limit.\n  {next}\n");
@@ -436,7 +489,7 @@ impl Watch {
     /// The keys that are useful now.
     fn prompt(&self, size: Size) -> String {
         let (passes, mut keys) = (self.passes(), Vec::new());
-        if self.lab.is_done(self.folder) && self.lab.next(self.folder).is_some() {
+        if self.lab.is_done(self.folder) && self.next().is_some() {
             keys.push("n:next");
         } else if self.folder.is_optional() {
             keys.push("n:skip");
@@ -495,7 +548,7 @@ impl Watch {
             match view.on_key(key, size) {
                 Next::Stay => {}
                 Next::Back => self.view = None,
-                Next::GoTo(folder) => return self.go_to(folder).map(|()| true),
+                Next::GoTo(stop) => return self.go_to(stop),
                 Next::Page(letter) => {
                     self.view = None;
                     self.show(letter, size);
@@ -523,9 +576,9 @@ impl Watch {
             Key::Char('m') => self.below = pages::no_proof(self.outcome.as_ref()),
             Key::Char('c') => return self.start(Asked::All).map(|()| true),
             Key::Char('x') => self.unconfirmed = Some(key),
-            Key::Char('n') => match self.lab.next(self.folder) {
+            Key::Char('n') => match self.next() {
                 Some(next) if self.lab.is_done(self.folder) || self.folder.is_optional() => {
-                    return self.go_to(next).map(|()| true);
+                    return self.go_to(next);
                 }
                 Some(_) => self.below = self.not_done(),
                 None => self.below = format!("this was the last {}\n", self.folder.kind.texts.noun),
@@ -695,15 +748,24 @@ impl Watch {
         pages::difference(&yours, &ours, self.style)
     }
 
-    /// Switches to another exercise.
-    fn go_to(&mut self, folder: &'static Folder) -> Result<()> {
+    fn next(&self) -> Option<Stop> {
+        self.route.next(&self.lab, self.folder)
+    }
+
+    /// Switches to another exercise, or leaves for another stop. Returns whether the loop goes on.
+    fn go_to(&mut self, stop: Stop) -> Result<bool> {
+        write_out(CLEAR)?;
+        let Some(folder) = stop.lesson() else {
+            self.leaving_for = Some(stop);
+            return Ok(false);
+        };
         self.keep(|lab| {
             lab.state.current = folder.name.into();
             lab.save()
         });
         (self.folder, self.outcome, self.hint) = (folder, None, 0);
-        write_out(CLEAR)?;
-        self.start(Asked::Usual)
+        self.has_planned_builds = false;
+        self.start(Asked::Usual).map(|()| true)
     }
 }
 

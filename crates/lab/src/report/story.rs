@@ -386,6 +386,7 @@ impl<'a> StoryBuilder<'a> {
             Symptom::Growth => self.add_leftovers(&finding.sentence),
             Symptom::Unanswered => self.add_forgotten_request(),
             Symptom::Relation => self.prefer_operations(),
+            Symptom::Misordered => self.add_receipts(),
             Symptom::Lost(operation, element) => self.add_lost_value(operation, element),
             Symptom::Wrong | Symptom::Surplus => {
                 self.add_ways_to_answer();
@@ -751,7 +752,7 @@ fn changed(request: &str, before: &str, after: &str) -> Option<String> {
     if let (Some(old), Some(new)) = (elements(before), elements(after)) {
         let (lost, found) = (old.difference(&new).next(), new.difference(&old).next());
         if let (Some(one), None) | (None, Some(one)) = (lost, found) {
-            let does = if lost.is_some() { "would lose" } else { "would gain" };
+            let does = if lost.is_some() { "would lose" } else { "would include" };
             return Some(format!("{request} {does} {}", shown(one, SHORT)));
         }
     }

@@ -5,6 +5,7 @@
 //! looked up among the `sources` in earlier responses. Whether a typed-in value has to be unique is
 //! only a guess, so `tune` changes its mind until the `replay` matches the recording. Finally,
 //! `edit` puts the list into the user's file. `move_out` moves a value to the env file afterwards.
+//! `serve` uses the proxy alone.
 //!
 //! Requests are only ever addressed to machines, so no recorded host name is contacted.
 
@@ -17,6 +18,7 @@ mod origins;
 mod proxy;
 mod recording;
 mod replay;
+mod serve;
 mod sources;
 mod summary;
 #[cfg(test)]
@@ -28,3 +30,4 @@ mod values;
 pub(crate) use command::add_client;
 pub use command::{ClientOptions, ClientSource};
 pub use move_out::move_secrets;
+pub use serve::serve;

@@ -10,7 +10,7 @@ use anyhow::Result;
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_builder::workspace;
 
-use crate::commands::build::{Build, Built};
+use crate::commands::build::{Build, Built, install};
 use crate::commands::foreign::printable;
 use crate::commands::outcome::{Outcome, Refused, Step, last_lines};
 use crate::commands::places;
@@ -135,13 +135,6 @@ fn attempt(
         None => Some(Outcome::Stopped),
         Some(status) => (!status.success()).then(|| failed(&ended.errors)),
     })
-}
-
-/// Copies a program. An earlier one may still be running, so it is not overwritten.
-fn install(program: &Path, place: &Path) -> Result<()> {
-    _ = fs::remove_file(place);
-    place.parent().map_or(Ok(()), fs::create_dir_all)?;
-    Ok(fs::copy(program, place).map(drop)?)
 }
 
 fn missing([command, name, apt, brew]: [&str; 4]) -> Option<Outcome> {

@@ -13,13 +13,11 @@ use splitbrain_sim::Choice;
 
 use super::keys::{Key, Size};
 use super::lines::{keys_of, strong};
+use super::list::List;
 use super::steps::Steps;
-use crate::commands::fold::{first_words, fold};
+use crate::commands::fold::fold;
 use crate::commands::lab::Lab;
-use crate::commands::overview;
-use crate::folder::Folder;
-use crate::project::lessons;
-use crate::tracks::Track;
+use crate::learning_path::Stop;
 
 /// A view that fills the screen.
 pub(super) enum View {
@@ -34,8 +32,8 @@ pub(super) enum Next {
     Stay,
     /// Return to the verdict.
     Back,
-    /// Go to this exercise.
-    GoTo(&'static Folder),
+    /// Go to this exercise, shift or analysis.
+    GoTo(Stop),
     /// Show the page that belongs to this key.
     Page(char),
     /// Run the rest of the run again, with this choice at the current step.
@@ -67,9 +65,9 @@ impl View {
             }
             Self::Steps(steps) => return steps.on_key(key).map_or(Next::Stay, Next::Choose),
             Self::List(list) if matches!(key, Key::Enter | Key::Char('c')) => {
-                return lessons().nth(list.at).map_or(Next::Back, Next::GoTo);
+                return list.selection().map_or(Next::Back, Next::GoTo);
             }
-            Self::List(list) => list.at = moved(list.at, lessons().count(), key, size),
+            Self::List(list) => list.selected = moved(list.selected, list.count(), key, size),
         }
         Next::Stay
     }
@@ -127,44 +125,6 @@ impl Text {
             _ = writeln!(text, "{line}");
         }
         text + "\n" + &foot(&format!("{} to {end} of {} lines", top + 1, lines.len()))
-    }
-}
-
-/// The list of exercises, to switch to one of them.
-pub(super) struct List {
-    at: usize,
-}
-
-impl List {
-    pub(super) fn new(current: &Folder) -> Self {
-        let at = lessons().position(|folder| folder.name == current.name);
-        Self { at: at.unwrap_or(0) }
-    }
-
-    fn draw(&self, lab: &Lab, size: Size, style: Style) -> String {
-        let rows = size.rows.saturating_sub(4).max(1);
-        // Each line is the title of a track, or else the entry with this number.
-        let mut lines = Vec::new();
-        for (at, folder) in lessons().enumerate() {
-            lines.extend(
-                (Track::of(folder).lessons[0].name == folder.name).then_some((None, folder)),
-            );
-            lines.push((Some(at), folder));
-        }
-        let chosen = lines.iter().position(|(at, _)| *at == Some(self.at)).unwrap_or(0);
-        let first = chosen.saturating_sub(rows / 2).min(lines.len().saturating_sub(rows));
-        let mut text = String::new();
-        for (at, folder) in lines.into_iter().skip(first).take(rows) {
-            let entry = |sign| format!("{sign} {}", overview::entry(lab, folder));
-            let line = match at {
-                None => first_words(&Track::of(folder).title, size.columns),
-                Some(at) if at == self.at => strong(&first_words(&entry('>'), size.columns), style),
-                Some(_) => first_words(&entry(' '), size.columns),
-            };
-            _ = writeln!(text, "{line}");
-        }
-        let keys = "\nj:down  k:up  enter:select  q:return ";
-        text + &fold(&format!("{}{}", overview::LEGEND, keys_of(keys, style)), size.columns)
     }
 }
 

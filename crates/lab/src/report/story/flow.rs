@@ -60,6 +60,31 @@ impl StoryBuilder<'_> {
         }
     }
 
+    /// Adds the handlers in which each added element first reached the nodes that added one. They
+    /// show what a node knew when it chose the position of its own element.
+    pub(super) fn add_receipts(&mut self) {
+        let added = self.facts.iter().filter_map(|(id, fact)| match fact {
+            Fact::Adds(element) if self.operations.contains(id) => {
+                Some((*element, self.arrival(*id)?))
+            }
+            _ => None,
+        });
+        let added = Vec::from_iter(added);
+        for (element, _) in &added {
+            let element = self.element(*element);
+            for (_, request) in &added {
+                let lane = self.threads.lane(*request);
+                let receipt = self.changes.all.iter().find(|change| {
+                    self.threads.lane(change.event) == lane && self.gains(change, &element)
+                });
+                let receipt = receipt.map(|change| change.event).filter(|event| event <= request);
+                if let Some(receipt) = receipt {
+                    self.add_with_value(Bearing::Flow, receipt, &element.text);
+                }
+            }
+        }
+    }
+
     /// Adds the ways of the numbers in the sentence of a broken rule or a panic.
     pub(super) fn add_ways_to_step(&mut self, step: EventId, sentence: &str) {
         let words = sentence.split_once(": ").map_or("", |(_, words)| words);

@@ -15,6 +15,8 @@ pub(super) enum Symptom {
     Surplus,
     /// An answer is wrong about which of two operations has known of the other.
     Relation,
+    /// An element is listed before another one that its node already had.
+    Misordered,
     /// Any other wrong answer, a broken rule, or a panic.
     Wrong,
     Runaway,
@@ -43,6 +45,7 @@ impl Symptom {
                 return Self::Standstill;
             }
             "CHAT-FALSE-RELATION" => return Self::Relation,
+            "CHAT-EFFECT-FIRST" => return Self::Misordered,
             "LIVE-UNANSWERED" => return Self::Unanswered,
             GOAL_MISSED | OPEN_WORK => return Self::Unfinished,
             GROWS => return Self::Growth,
@@ -62,7 +65,15 @@ impl Symptom {
 
     /// Whether something that should happen does not.
     pub(super) const fn is_omission(self) -> bool {
-        !matches!(self, Self::Surplus | Self::Relation | Self::Wrong | Self::Runaway | Self::Growth)
+        !matches!(
+            self,
+            Self::Surplus
+                | Self::Relation
+                | Self::Misordered
+                | Self::Wrong
+                | Self::Runaway
+                | Self::Growth
+        )
     }
 }
 

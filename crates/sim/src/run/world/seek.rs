@@ -8,7 +8,7 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_core::{Finding, Time};
+use splitbrain_core::{Finding, OperationId, Time};
 
 use super::{CUT_OFF, DEGRADED, GROWS, NONDET, PANIC, World, with_cluster};
 use crate::run::subject::Subject;
@@ -63,6 +63,8 @@ pub(crate) struct Found {
     pub(crate) last_words: Option<String>,
     /// The operations that the finding names, by their index in the recipe.
     pub(crate) named: BTreeSet<usize>,
+    /// The number of nodes that received the updates among those operations.
+    pub(crate) updated_nodes: usize,
 }
 
 /// Runs `recipe` until it is certain whether it has the finding. Adds the number of events to
@@ -113,6 +115,7 @@ fn found(world: &World<'_>, target: TargetFinding<'_>) -> Option<Found> {
             events,
             panicked,
             last_words,
+            updated_nodes: updated_nodes(&world, &named),
             named,
         });
     }
@@ -126,7 +129,18 @@ fn found(world: &World<'_>, target: TargetFinding<'_>) -> Option<Found> {
     };
     let first = alike.map(operations).min_by_key(ends)?;
     let at = Time::from_nanos(ends(&first));
-    Some(Found { found_by: FoundBy::Judge, at, events, panicked, last_words, named: named(first) })
+    let named = named(first);
+    let updated_nodes = updated_nodes(&world, &named);
+    Some(Found { found_by: FoundBy::Judge, at, events, panicked, last_words, named, updated_nodes })
+}
+
+/// The number of nodes that received an update from these planned operations.
+fn updated_nodes(world: &World<'_>, planned: &BTreeSet<usize>) -> usize {
+    let operations = (0..).map(OperationId).zip(&world.operations);
+    let updates = operations.filter(|(id, operation)| {
+        planned.contains(&(operation.plan as usize)) && !world.cluster.operations().is_query(*id)
+    });
+    BTreeSet::from_iter(updates.map(|(_, operation)| operation.node)).len()
 }
 
 /// The same recipe with planned operations in place of its load: one for each try, until it is

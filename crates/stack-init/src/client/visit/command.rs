@@ -460,6 +460,6 @@ fn describe(bytes: Vec<u8>, machine: &str) -> Result<ClientDraft> {
     openapi::draft_client(&splitbrain_runner::text_of(bytes).map_err(|why| anyhow!(why))?, machine)
 }
 
-fn error(halt: Halt, system: &System) -> anyhow::Error {
+pub(super) fn error(halt: Halt, system: &System) -> anyhow::Error {
     halted(halt, system, &Session::here(false)).err().unwrap_or_else(|| anyhow!("interrupted"))
 }
