@@ -1,5 +1,6 @@
 //! On-call shifts, played through standard input.
 
+#[path = "shifts/rust.rs"]
 mod rust;
 
 use std::fs::{self, File};
@@ -49,7 +50,10 @@ fn title(sheet: &str) -> &str {
 
 fn commands(sheet: &str, heading: &str) -> String {
     let sections = sheet.split("\n\n").filter(|it| it.starts_with(heading));
-    sections.flat_map(str::lines).filter_map(|it| Some(format!("{}\n", it.strip_prefix("    ")?))).collect()
+    sections
+        .flat_map(str::lines)
+        .filter_map(|it| Some(format!("{}\n", it.strip_prefix("    ")?)))
+        .collect()
 }
 
 /// Replaces the shift's code with the patched starter code.
@@ -73,7 +77,8 @@ fn entries(directory: impl AsRef<Path>) -> impl Iterator<Item = PathBuf> {
 fn selected_causes(file: &str) -> Vec<PathBuf> {
     let only = std::env::var("SPLITBRAIN_BUGS").ok();
     let mut causes = Vec::from_iter(entries(format!("{ROOT}/course/shift/causes")));
-    causes.retain(|it| it.join(file).exists() && only.as_ref().is_none_or(|name| it.ends_with(name)));
+    causes
+        .retain(|it| it.join(file).exists() && only.as_ref().is_none_or(|name| it.ends_with(name)));
     assert!(!causes.is_empty());
     causes
 }
