@@ -17,7 +17,7 @@ use super::{SPLITBRAIN, folder, told};
 
 fn new_lab(name: &str) -> PathBuf {
     let lab = folder(&format!("shift-{name}"));
-    check(&lab, "init .", 0, &["splitbrain watch shift"]);
+    check(&lab, "init .", 0, &["Go on call"]);
     lab
 }
 

@@ -124,7 +124,7 @@ fn padded(lab: &Lab, folder: &Folder, room: usize) -> String {
 }
 
 fn columns(stars: &str, name: &str, room: usize, minutes: u32, title: &str) -> String {
-    format!("{stars}  {name:<room$} {minutes:>3} min  {title}")
+    format!("{stars:<4} {name:<room$} {minutes:>3} min  {title}")
 }
 
 fn star(lab: &Lab, folder: &Folder, medal: Medal) -> char {

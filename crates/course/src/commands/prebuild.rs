@@ -12,7 +12,7 @@ use splitbrain_builder::{Library, Speed, workspace};
 
 use super::build::{dependencies, library_speed};
 use super::lab::Lab;
-use super::{places, shop_files};
+use super::{places, shift, shop_files};
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
 use crate::learning_path::Stop;
@@ -43,6 +43,10 @@ pub(super) fn plan(lab: &Lab, current: &Folder, upcoming: &[Stop]) -> Vec<Prebui
 fn for_stop(root: &Path, stop: Stop) -> Result<Option<Prebuild>> {
     match stop {
         Stop::Lesson(folder) => for_lesson(root, folder),
+        Stop::Shift(_) if shift::usual_language(root)? != Some(Language::JavaScript) => {
+            let cargo = shift::prepare_build()?;
+            Ok(Some(Prebuild { subject: "the web shop", purpose: "your on-call shift", cargo }))
+        }
         Stop::Shift(_) | Stop::Analysis => Ok(None),
     }
 }

@@ -35,8 +35,8 @@ mod syntax;
 mod variation;
 mod workspace;
 
-pub(super) use changes::ChangedFile;
+pub(super) use command_line::usual_language;
 pub use command_line::{ShiftCommand, run_shift_command, shift_arguments};
 pub(super) use compiler::prepare_build;
-pub(super) use directory::{Shift, ShiftResult, StatedDiagnosis};
+pub(super) use directory::{Shift, ShiftResult};
 pub(super) use screens::{invitation, overview};

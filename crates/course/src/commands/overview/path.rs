@@ -58,7 +58,8 @@ fn shift_row(lab: &Lab, index: usize) -> String {
     };
     let (stars, title) = match shift.graded() {
         Some(result) => {
-            let won = [result.mitigated, result.repaired, result.fixed];
+            let won = result.diagnosed.into_iter();
+            let won = won.chain([result.mitigated, result.repaired, result.fixed]);
             let stars = won.map(|is_won| if is_won { '*' } else { '.' });
             (String::from_iter(stars), "Go on call for a live outage")
         }

@@ -106,7 +106,7 @@ fn row(state: Validity, text: &str) -> String {
         Validity::Invalid => "[✗]",
         Validity::Unknown => "[ ]",
     };
-    fold::row(mark, text, 6, page_columns())
+    fold::row(mark, text, 7, page_columns())
 }
 
 #[cfg(test)]

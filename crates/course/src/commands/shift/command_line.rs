@@ -240,7 +240,7 @@ fn seed_here() -> Option<u64> {
 }
 
 /// The language of the learner's last shift, if there was one.
-fn usual_language(root: &Path) -> Result<Option<Language>> {
+pub(in crate::commands) fn usual_language(root: &Path) -> Result<Option<Language>> {
     let earlier = Shift::all(root).pop().and_then(|shift| shift.journal().ok());
     Ok(History::read(root)?.language.or(earlier.map(|journal| journal.language)))
 }

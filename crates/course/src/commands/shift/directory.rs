@@ -106,10 +106,6 @@ impl Shift {
         self.last_result().filter(|it| self.check_unchanged(it).is_ok())
     }
 
-    pub(in crate::commands) fn timeline(&self) -> Result<Vec<(u64, String)>> {
-        Ok(self.journal()?.timeline())
-    }
-
     /// Checks the parts of a claim that don't require running anything.
     pub(in crate::commands) fn check_unchanged(&self, claim: &ShiftResult) -> Result<()> {
         let journal = self.journal()?;

@@ -110,7 +110,7 @@ Shift {seed}: you are on call for a web shop, and your pager just went off.
 
   1. Find out what is wrong, and stop it from harming more customers.
   2. {second}
-  3. Fix the code in {}/ so that it can't happen again, now or later.
+  3. Fix the code in {}/ so that it can't happen again.
 
 Take your time: the shop's clock only moves when you act or type 'wait'.
 You have until it reaches 90 s. Everything is saved, so you can 'quit' any time.
