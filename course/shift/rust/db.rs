@@ -92,6 +92,13 @@ impl Transaction {
         self.connection.release();
         Ok(())
     }
+
+    /// Unlike dropping the transaction, this keeps its connection in the pool.
+    pub async fn roll_back(self) -> Result<()> {
+        self.query("rollback", &[]).await?;
+        self.connection.release();
+        Ok(())
+    }
 }
 
 impl Connection {

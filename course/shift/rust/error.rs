@@ -12,21 +12,29 @@ pub type ApiResult<T> = Result<T, ApiError>;
 #[derive(Clone, Debug)]
 pub struct ApiError {
     status: StatusCode,
+    /// What the customer is told.
     message: String,
+    /// What is logged instead, which may reveal the shop's internals.
+    cause: Option<String>,
 }
 
 impl ApiError {
     pub fn new(status: StatusCode, message: &str) -> Self {
-        let message = message.to_owned();
-        Self { status, message }
+        Self {
+            status,
+            message: message.to_owned(),
+            cause: None,
+        }
     }
 }
 
 /// An unexpected error becomes a 503, and the request may or may not have taken effect.
 impl<E: Into<anyhow::Error>> From<E> for ApiError {
     fn from(error: E) -> Self {
-        let message = format!("{:#}", error.into());
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, &message)
+        Self {
+            cause: Some(format!("{:#}", error.into())),
+            ..Self::new(StatusCode::SERVICE_UNAVAILABLE, "please try again")
+        }
     }
 }
 
@@ -46,7 +54,8 @@ pub async fn log_failures(request: Request, next: Next) -> Response {
     if let Some(error) = response.extensions().get::<ApiError>()
         && error.status.is_server_error()
     {
-        eprintln!("{name} failed: {}", error.message);
+        let reason = error.cause.as_ref().unwrap_or(&error.message);
+        eprintln!("{name} failed: {reason}");
     }
     response
 }

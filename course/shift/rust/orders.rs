@@ -75,12 +75,14 @@ async fn create(shop: &Shop, form: &OrderForm) -> ApiResult<Option<Order>> {
     let select = "select price, edition_size from products where id = $1";
     let products = transaction.query(select, &[&form.product]).await?;
     let Some(product) = products.first() else {
+        transaction.roll_back().await?;
         return Err(ApiError::new(StatusCode::NOT_FOUND, "no such product"));
     };
     let edition_size: Option<i32> = product.get("edition_size");
     if let Some(copies) = edition_size
         && copies_sold(&transaction, form).await? >= copies
     {
+        transaction.roll_back().await?;
         return Err(ApiError::new(StatusCode::CONFLICT, "sold out"));
     }
 
@@ -111,8 +113,8 @@ async fn copies_sold(transaction: &Transaction, form: &OrderForm) -> Result<i32>
 
 async fn check_out(shop: &Shop, order: &Order) -> Result<()> {
     let payment = charge(shop, order).await.and_then(Reply::into_success);
-    if payment.is_err() {
-        println!("payment for {} failed", order.id);
+    if let Err(error) = payment {
+        println!("payment for {} failed: {error:#}", order.id);
         return set_status(shop, &order.id, "cancelled").await;
     }
     confirm(shop, order).await

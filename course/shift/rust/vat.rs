@@ -29,7 +29,8 @@ impl VatRegistry {
     pub fn is_registered(&self, number: &str) -> Result<bool> {
         let mut stream = TcpStream::connect(&self.address)?;
         stream.set_read_timeout(Some(TIMEOUT))?;
-        let request = format!("GET /vat/{number} HTTP/1.1\r\nHost: registry\r\n\r\n");
+        let headers = "Host: registry\r\nConnection: close\r\n";
+        let request = format!("GET /vat/{number} HTTP/1.1\r\n{headers}\r\n");
         stream.write_all(request.as_bytes())?;
 
         let mut response = String::new();

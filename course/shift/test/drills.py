@@ -221,7 +221,7 @@ def interrupted_rebuilds(plan: Plan) -> None:
         run_sql(plan, seconds, f"select pg_cancel_backend(pid) from {RATING_SCANS}")
     plan.at(26, watch_recovery)
     plan.expect_rating(plan.rating, 0)
-    # The plain seeds have always accepted a fix that keeps its ratings outside Redis for long.
+    # On the plain seeds, a fix may keep its ratings outside Redis for a long time.
     if plan.is_varied:
         run_sql(plan, 16, CHANGE_RATINGS)
         plan.expect_rating(CHANGED_RATING, 16.1)

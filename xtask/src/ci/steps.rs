@@ -30,8 +30,8 @@ const CHAPTERS: &str = "--only=preface.md,queues.md,retries.md";
 const SHOP: &str = "test(/^track::/)";
 const SHOP_EXERCISE: &str = "test(/^track::(skeletons_fail|wrong_|incidents_accept|the_failure)/)";
 const SHIFTS: &str = "test(/^(live|shifts)::/)";
-const SHIFT_CAUSE: &str = "test(/^shifts::each_cause/)";
-const RUST_SHIFT_CAUSE: &str = "test(/^shifts::rust::each_cause/)";
+const SHIFT_CAUSE: &str = "test(/^shifts::(each_cause|rust::each_cause.*javascript)/)";
+const RUST_SHIFT_CAUSE: &str = "test(/^shifts::rust::each_cause.*honest_fix/)";
 const ANALYSIS: &str = "test(/^analysis::/)";
 const HTTP_PROXY: &str = "test(/^lab_proxy::/)";
 const RUNTIMES: &str = "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|\

@@ -13,7 +13,7 @@ use clap::Args;
 
 use super::lab::{Adoption, Lab};
 use super::swap::{KEPT, move_all, swap};
-use super::{files, interface, places, say};
+use super::{files, interface, places, say, starters};
 use crate::project::{Files, STORE, Stage, project};
 
 #[derive(Args, Debug)]
@@ -88,9 +88,9 @@ fn replace(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
         _ = writeln!(said, "Our version does not include your work on: {later}.");
     }
     let main = places::source(current);
-    if fs::read_to_string(lab.root.join(&main)).ok().as_ref()
-        != project().skeleton().get("src/main.rs")
-    {
+    let text = fs::read_to_string(lab.root.join(&main)).unwrap_or_default();
+    let is_skeleton = project().skeleton().get("src/main.rs") == Some(&text);
+    if !is_skeleton && !starters::is_released(&main, &text) {
         _ = writeln!(
             said,
             "You modified {}; make sure it uses the names from our version.",

@@ -55,17 +55,10 @@ pub(super) fn everything(lab: &Lab) -> String {
         text += "\n";
         text += &if track.is_project() { stages(lab) } else { section(lab, track, &others) };
         if incidents().iter().any(|incident| track.has(incident.name)) {
-            text += &shifts(lab);
+            text += &shift::overview(&lab.root);
         }
     }
     text + &analyses(lab) + LEGEND + &path::next_command(lab)
-}
-
-/// The shifts as further rows of the on-call track. Their own heading becomes a note below them.
-fn shifts(lab: &Lab) -> String {
-    let overview = shift::overview(&lab.root);
-    let (heading, rows) = overview.trim_start().split_once('\n').unwrap_or_default();
-    format!("{rows}       {heading}\n")
 }
 
 fn analyses(lab: &Lab) -> String {

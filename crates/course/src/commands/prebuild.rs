@@ -76,9 +76,7 @@ fn for_cargo(root: &Path, current: &Folder) -> Vec<Prebuild> {
             let store = places::program(current);
             (store, store, ["the store's dependencies", "the store's metadata"])
         }
-        Package::Shop if uses_cargo(root, current) => {
-            (SHOP, current.short_name(), ["the shop's dependencies", "the shop's metadata"])
-        }
+        // A build in this package would hold the lock that each of the learner's verdicts needs.
         Package::Shop => return Vec::new(),
     };
     let directory = root.join(directory);

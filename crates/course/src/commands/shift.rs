@@ -35,6 +35,7 @@ mod syntax;
 mod variation;
 mod workspace;
 
+pub(super) use answer_sheet::RUBRIC;
 pub(super) use command_line::usual_language;
 pub use command_line::{ShiftCommand, run_shift_command, shift_arguments};
 pub(super) use compiler::prepare_build;

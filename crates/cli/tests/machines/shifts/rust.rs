@@ -1,4 +1,4 @@
-//! The varied seeds, with the shop in Rust: diagnoses, prices, deploys and checklists.
+//! The varied seeds, mostly with the shop in Rust: diagnoses, prices, deploys and checklists.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -21,11 +21,13 @@ struct Shift {
 }
 
 impl Shift {
-    fn start(name: &str, seed: u64) -> Self {
+    fn start(name: &str, seed: u64, language: &str) -> Self {
         let lab = new_lab(&format!("{name}-{seed}"));
-        play(&lab, seed, "", &["name the cause"]);
-        sh(&lab, &format!("mkdir starter; cp shifts/{seed}/*.rs shifts/{seed}/*.sql starter"));
-        Self { directory: lab.join(format!("shifts/{seed}")), sheet: answer_sheet(seed), lab, seed }
+        let options = format!("shift --seed {seed} --language {language}");
+        check(&lab, &format!("watch {options}"), 0, &["name the cause"]);
+        sh(&lab, &format!("mkdir starter; cp shifts/{seed}/*.[jr]s shifts/{seed}/*.sql starter"));
+        let sheet = check(Path::new("/"), &format!("hint {options} --answers"), 0, &[]);
+        Self { directory: lab.join(format!("shifts/{seed}")), sheet, lab, seed }
     }
 
     fn play(&self, input: &str, expected: &[&str]) -> String {
@@ -74,13 +76,30 @@ impl Shift {
     }
 }
 
+/// The first varied seed that has this cause.
+fn seed_of(cause: &Path) -> u64 {
+    let manifest = read(cause.join("cause.toml"));
+    let mut seeds = FIRST_SEED..FIRST_PAIR;
+    seeds.find(|seed| manifest.contains(title(&answer_sheet(*seed)))).unwrap()
+}
+
+#[test]
+fn each_cause_rewards_a_diagnosis_in_javascript() {
+    for cause in selected_causes("fix.patch") {
+        let shift = Shift::start("javascript", seed_of(&cause), "javascript");
+        shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
+        shift.reset();
+        shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired"]);
+        shift.apply(&cause.join("fix.patch"));
+        check(&shift.lab, "check shift", 0, &["✓ fixed"]);
+    }
+}
+
 #[test]
 fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
     for cause in selected_causes("rust/fix.patch") {
-        let manifest = read(cause.join("cause.toml"));
-        let mut seeds = FIRST_SEED..FIRST_PAIR;
-        let seed = seeds.find(|seed| manifest.contains(title(&answer_sheet(*seed)))).unwrap();
-        let shift = Shift::start("rust", seed);
+        let seed = seed_of(&cause);
+        let shift = Shift::start("rust", seed, "rust");
         let fix = cause.join("rust/fix.patch");
 
         let text = shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
@@ -94,7 +113,7 @@ fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
             shift.apply(&fix);
         }
         shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "[ ]"]);
-        check(&shift.lab, "progress", 0, &[&format!(". shift {seed}")]);
+        check(&shift.lab, "list", 0, &[&format!("***. shift {seed}")]);
 
         sh(&shift.directory, "cp ../../starter/* .");
         check(&shift.directory, "check --drill 1", 1, &["✗ drill", "[✗]"]);
@@ -113,16 +132,23 @@ fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
 }
 
 #[test]
-fn both_causes_of_a_pair_can_be_found_and_stopped() {
-    for seed in FIRST_PAIR..FIRST_PAIR + 3 {
-        let shift = Shift::start("pair", seed);
+fn both_causes_of_a_pair_can_be_found_stopped_and_fixed() {
+    let pairs =
+        [["lock-queue", "retry-storm"], ["billed", "oversold"], ["stampede", "retry-storm"]];
+    for (seed, causes) in (FIRST_PAIR..).zip(pairs) {
+        let shift = Shift::start("pair", seed, "rust");
         shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "drill 4"]);
+        for cause in causes {
+            let fix = format!("{ROOT}/course/shift/causes/{cause}/rust/fix.patch");
+            apply_to(Path::new(&fix), &shift.directory);
+        }
+        check(&shift.lab, "check shift", 0, &["✓ fixed"]);
     }
 }
 
 #[test]
 fn a_deploy_compiles_the_code_and_a_diagnosis_needs_evidence() {
-    let shift = Shift::start("deploy", FIRST_SEED);
+    let shift = Shift::start("deploy", FIRST_SEED, "rust");
     let server = read(shift.directory.join("server.rs"));
     write(&shift.directory, "server.rs", &server.replace("let port: u16", "let port: bool"));
     shift.play("deploy\n", &["nothing was deployed", "server.rs"]);
@@ -131,7 +157,8 @@ fn a_deploy_compiles_the_code_and_a_diagnosis_needs_evidence() {
 
     let solution = shift.solution();
     let cause = solution.lines().rev().nth(1).unwrap();
-    let input = format!("deploy\nlogs release\nend\nback\nstatus\nend\n99\n{cause}\n1\n");
+    let input =
+        format!("deploy\nlogs release\nend\nback\ncat invoices.rs\nend\n99\n{cause}\n1 2 3\n");
     let expected = ["app-1: my release", "Today's release is live", "your evidence doesn't show"];
     shift.play(&input, &expected);
     check(&shift.lab, "replay shift", 0, &["app-1: my release", "✗ diagnosed"]);

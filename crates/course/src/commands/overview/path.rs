@@ -56,17 +56,8 @@ fn shift_row(lab: &Lab, index: usize) -> String {
     let Some(shift) = route::shift(lab, index) else {
         return columns("...", "shift", NAME_WIDTH, minutes, "Go on call for a live outage");
     };
-    let (stars, title) = match shift.graded() {
-        Some(result) => {
-            let won = result.diagnosed.into_iter();
-            let won = won.chain([result.mitigated, result.repaired, result.fixed]);
-            let stars = won.map(|is_won| if is_won { '*' } else { '.' });
-            (String::from_iter(stars), "Go on call for a live outage")
-        }
-        None if shift.is_ended() => ("   ".into(), "Ended; 'check shift' updates its medals"),
-        None => ("...".into(), "Paused"),
-    };
-    columns(&stars, &format!("shift {}", shift.seed), NAME_WIDTH, minutes, title)
+    let title = if shift.is_ended() { "Go on call for a live outage" } else { "Paused" };
+    columns(&shift.stars(), &format!("shift {}", shift.seed), NAME_WIDTH, minutes, title)
 }
 
 /// A stage has a medal if all of its required steps have it.

@@ -15,7 +15,7 @@ use crate::commands::snapshot::Snapshot;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Mechanism {
-    name: String,
+    pub(super) name: String,
     /// The step or extension that tests it.
     pub(super) test: String,
     /// Its box in the architecture diagram.

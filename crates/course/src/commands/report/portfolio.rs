@@ -33,8 +33,6 @@ pub(super) const EXERCISES: &str = "Exercises";
 /// A module with fewer original tokens than this per mechanism is credited to the course.
 const OWN_TOKENS_MIN: u64 = 5;
 
-const INTERVIEW: &str = include_str!("interview.md");
-
 pub(super) struct Portfolio<'a> {
     pub(super) lab: &'a Lab,
     pub(super) claims: &'a Claims,
@@ -77,7 +75,7 @@ impl<'a> Portfolio<'a> {
             (scaling::HEADING, scaling::markdown(&self.designs)),
             ("Libraries I tested", analyses::markdown(&self.lab.root, &self.claims.analyses)),
             self.bugs(),
-            ("Interview me", INTERVIEW.into()),
+            ("Interview me", shifts::interview(&self.shifts)),
             (heading, self.picture() + &mechanisms),
         ];
         let last = [

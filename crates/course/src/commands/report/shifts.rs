@@ -19,7 +19,7 @@ use splitbrain_lab::{write_err, write_out};
 use super::highlight::Highlight;
 use super::markdown::{anchor, text};
 use crate::commands::foreign::printable;
-use crate::commands::shift::{Shift, ShiftResult};
+use crate::commands::shift::{RUBRIC, Shift, ShiftResult};
 use crate::commands::{postmortem, real};
 use crate::language::Language;
 use entry::{harm, medals};
@@ -112,6 +112,17 @@ pub(super) fn markdown(entries: &[Entry<'_>]) -> String {
         out += &overview(entries);
     }
     out.extend(entries.iter().take(SHOWN_IN_FULL).map(Entry::markdown));
+    out
+}
+
+/// Invites the reader to run a shift, in the language of the owner's first one.
+pub(super) fn interview(entries: &[Entry<'_>]) -> String {
+    let language = entries.first().map_or(Language::Rust, |entry| entry.result.language);
+    let steps = include_str!("interview.md");
+    let mut out = steps.replace("{language}", &language.name().to_lowercase());
+    for [skill, weak, strong] in RUBRIC {
+        _ = writeln!(out, "| {skill} | {weak} | {strong} |");
+    }
     out
 }
 

@@ -7,7 +7,7 @@ use super::scenario::Scenario;
 use crate::commands::{fold, page_columns};
 
 /// Each skill, with what a weak and a strong candidate do.
-const RUBRIC: [[&str; 3]; 5] = [
+pub(in crate::commands) const RUBRIC: [[&str; 3]; 5] = [
     [
         "Diagnosis",
         "changes settings or rolls back before looking at anything",

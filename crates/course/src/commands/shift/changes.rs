@@ -7,12 +7,13 @@ use super::directory::Shift;
 use super::journal::Action;
 
 /// A shell command counts as a change if it has one of these words.
-const CHANGING_WORDS: &str = "alter call copy create delete drop grant insert lock merge \
+const CHANGING_WORDS: &str = "alter call copy create delete drop grant insert merge \
     pg_cancel_backend pg_terminate_backend revoke truncate update \
-    del eval expire flushall flushdb hdel hmset hset lmove lpop lpush lrem ltrim rename rpop rpush \
-    set setex unlink patch post put xpost xput sxpost bash lua node python python3 sh";
-/// These options make psql run a file, or make curl send data.
-const CHANGING_OPTIONS: [&str; 5] = ["-d", "-f", "--data", "--file", "--json"];
+    decr del eval expire flushall flushdb hdel hincrby hmset hset incr linsert lmove lpop lpush \
+    lrem lset ltrim rename rpop rpoplpush rpush sadd set setex srem unlink zadd zrem \
+    patch post put xpost xput sxpost bash lua node python python3 sh";
+/// With these options, curl sends data.
+const DATA_OPTIONS: [&str; 3] = ["-d", "--data", "--json"];
 
 pub(in crate::commands) struct ChangedFile {
     pub(in crate::commands) name: String,
@@ -46,8 +47,11 @@ fn changes_something(action: &Action) -> bool {
     };
     let text = text.to_lowercase();
     let mut words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-    words.any(|word| CHANGING_WORDS.split(' ').any(|known| known == word))
-        || text.split_whitespace().any(|word| CHANGING_OPTIONS.contains(&word))
+    let has_changing_word = words.any(|word| CHANGING_WORDS.split(' ').any(|known| known == word));
+    let runs_file = text.contains(".sql") && (text.contains("psql") || text.starts_with("\\i"));
+    let has_data_option = text.split_whitespace().any(|word| DATA_OPTIONS.contains(&word));
+    let sends_data = text.contains("curl") && has_data_option && !text.contains("cut ");
+    has_changing_word || runs_file || sends_data
 }
 
 #[cfg(test)]
@@ -64,6 +68,12 @@ mod tests {
             ("psql -c 'select pg_terminate_backend(7)'", true),
             ("psql -Atc 'select url from orders' | xargs curl -sX POST", true),
             ("psql -f repair.sql", true),
+            ("cat repair.sql | psql", true),
+            ("redis-cli lset queue:express 0 order-7", true),
+            ("curl -s app:8080/orders -d @order.json", true),
+            ("psql -c \"select pid from pg_stat_activity where wait_event_type = 'Lock'\"", false),
+            ("curl -s partner:8080/charges.csv | cut -d , -f 2", false),
+            ("cat migration.sql", false),
         ] {
             let action = Action::Shell { command: command.into() };
             assert_eq!(changes_something(&action), expected, "{command}");

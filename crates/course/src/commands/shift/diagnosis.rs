@@ -12,6 +12,8 @@ pub(super) const CAUSES_MAX: usize = 2;
 pub(super) const EVIDENCE_MAX: usize = 3;
 /// A longer output would contain a clue to every cause, so pointing to it shows nothing.
 const OUTPUT_LINES_MAX: usize = 100;
+/// The programs that query the shop, or run a script that does.
+const CLIENTS: [&str; 7] = ["psql", "redis-cli", "curl", "python3", "node", "sh", "bash"];
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Diagnosis {
@@ -19,6 +21,13 @@ pub(super) struct Diagnosis {
     pub(super) causes: Vec<String>,
     /// The positions of the commands in the journal.
     pub(super) evidence: Vec<usize>,
+}
+
+/// Whether a shell command can look at the running shop. The shop's source code contains many of
+/// the clues whatever the cause is, so printing a file shows nothing.
+pub(super) fn looks_at_the_shop(command: &str) -> bool {
+    let mut words = command.split(|letter: char| letter.is_whitespace() || ";|&(".contains(letter));
+    words.any(|word| CLIENTS.contains(&word))
 }
 
 /// The phrases in a command's output that are clues to this shift's causes.
@@ -70,6 +79,19 @@ mod tests {
     use super::*;
     use crate::commands::shift::seeds::FIRST_VARIED;
     use crate::shop::Language;
+
+    #[test]
+    fn reading_the_code_is_no_evidence() {
+        for (command, expected) in [
+            ("cat invoices.rs", false),
+            ("grep average_rating *", false),
+            ("echo will retry", false),
+            ("psql -f look.sql", true),
+            ("cat look.sql|psql", true),
+        ] {
+            assert_eq!(looks_at_the_shop(command), expected, "{command}");
+        }
+    }
 
     #[test]
     fn the_medal_needs_every_cause_and_a_clue_to_each() {

@@ -12,7 +12,7 @@ use super::compiler;
 use super::history::Assistance;
 use super::journal::Journal;
 use super::scenario::Scenario;
-use super::seeds::SEEDS;
+use super::seeds::{SEEDS, is_varied};
 use crate::commands::{foreign, places};
 use crate::shop::Language;
 
@@ -104,6 +104,20 @@ impl Shift {
     /// The last result, if neither the journal nor the code has changed since.
     pub(in crate::commands) fn graded(&self) -> Option<ShiftResult> {
         self.last_result().filter(|it| self.check_unchanged(it).is_ok())
+    }
+
+    /// A character for each medal, as in the legend of `progress`.
+    pub(in crate::commands) fn stars(&self) -> String {
+        let won = self.last_result().map(|result| result.medals()).unwrap_or_default();
+        let is_up_to_date = self.graded().is_some();
+        let star = |medal: &&str| match won.contains(medal) {
+            // Editing the code cannot change what happened during the outage.
+            true if is_up_to_date || *medal != FIXED => '*',
+            true => 'o',
+            false => '.',
+        };
+        let offered = MEDALS.iter().filter(|name| is_varied(self.seed) || **name != DIAGNOSED);
+        offered.map(star).collect()
     }
 
     /// Checks the parts of a claim that don't require running anything.

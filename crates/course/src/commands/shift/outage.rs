@@ -15,7 +15,7 @@ use super::audit::Audit;
 use super::cause::embedded;
 use super::code::Code;
 use super::compiler::Rejection;
-use super::diagnosis::clues_in;
+use super::diagnosis::{clues_in, looks_at_the_shop};
 use super::journal::{Action, Entry};
 use super::progress::{Progress, clock};
 use super::simulation::Simulation;
@@ -51,6 +51,8 @@ pub(super) struct Outage<'a> {
     pub(super) reader: Option<String>,
     /// The clues in the output of each action so far.
     clues: Vec<BTreeSet<String>>,
+    /// Whether the output of the latest shell command can contain clues.
+    is_shell_evidence: bool,
     /// The code that the shop started with.
     original: Code,
     /// The deploys that can be rolled back, oldest first.
@@ -95,6 +97,7 @@ impl<'a> Outage<'a> {
             audit: Audit::default(),
             alerts: Vec::new(),
             clues: Vec::new(),
+            is_shell_evidence: false,
             original: files.clone(),
             files,
             reader: None,
@@ -135,7 +138,16 @@ impl<'a> Outage<'a> {
     /// Returns the action's output. An action that the shop rejects is not an error.
     pub(super) fn apply(&mut self, action: &Action, should_stop: ShouldStop<'_>) -> Result<String> {
         let output = self.perform(action, should_stop)?;
-        self.clues.push(clues_in(&self.workspace.scenario, &output));
+        let is_evidence = match action {
+            Action::Shell { command } => {
+                self.is_shell_evidence = looks_at_the_shop(command);
+                self.is_shell_evidence
+            }
+            Action::Input { .. } | Action::CloseInput | Action::Interrupt => self.is_shell_evidence,
+            _ => true,
+        };
+        let evidence = if is_evidence { output.as_str() } else { "" };
+        self.clues.push(clues_in(&self.workspace.scenario, evidence));
         if let Action::End { diagnosis: Some(diagnosis), .. } = action {
             let evidence = diagnosis.evidence.iter().filter_map(|at| self.clues.get(*at));
             self.audit.clues = evidence.flatten().cloned().collect();

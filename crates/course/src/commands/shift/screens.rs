@@ -9,7 +9,7 @@ use splitbrain_lab::write_out;
 
 use super::audit::{Audit, Comparison};
 use super::checklist::Checklist;
-use super::directory::{DIAGNOSED, MEDALS, Shift, ShiftResult, TIMELINE};
+use super::directory::{MEDALS, Shift, ShiftResult, TIMELINE};
 use super::journal::Journal;
 use super::medal::Medal;
 use super::outage::Outage;
@@ -35,22 +35,18 @@ pub(in crate::commands) fn invitation(root: &Path) -> String {
     }
 }
 
-/// The section for `progress`.
+/// The rows for `progress`, followed by a note that explains them.
 pub(in crate::commands) fn overview(root: &Path) -> String {
-    let mut text = format!("\n  Shifts ({}): splitbrain watch shift\n", MEDALS.join(", "));
+    let mut text = String::new();
     for shift in Shift::all(root) {
-        let (star, state) = match shift.graded() {
-            Some(result) => ('*', shown(&result.assistance.to_string(), 52)),
-            None if shift.is_ended() => ('o', format!("ended: {}", shift.command("check"))),
-            None => ('o', format!("paused: {}", shift.command("watch"))),
+        let state = match shift.graded() {
+            Some(result) => shown(&result.assistance.to_string(), 52),
+            None if shift.is_ended() => format!("ended: {}", shift.command("check")),
+            None => format!("paused: {}", shift.command("watch")),
         };
-        let won = shift.last_result().map(|it| it.medals()).unwrap_or_default();
-        let offered =
-            MEDALS.iter().filter(|name| seeds::is_varied(shift.seed) || **name != DIAGNOSED);
-        let stars = String::from_iter(offered.map(|it| if won.contains(it) { star } else { '.' }));
-        _ = writeln!(text, "  {stars:<4} shift {:<14} {state}", shift.seed);
+        _ = writeln!(text, "  {:<4} shift {:<14} {state}", shift.stars(), shift.seed);
     }
-    text
+    text + &format!("       Shifts ({}): splitbrain watch shift\n", MEDALS.join(", "))
 }
 
 /// Prints prose, which is wrapped even if the output is piped.
@@ -137,8 +133,10 @@ pub(super) fn alerts(alerts: &[String]) -> String {
 /// The first `count` hints.
 pub(super) fn hints(shift: &Shift, hints: &[String], count: usize) -> String {
     let (mut text, all) = (String::new(), hints.len());
+    // The number of hints would give away the number of causes.
+    let total = if seeds::is_varied(shift.seed) { String::new() } else { format!(" of {all}") };
     for (number, hint) in (1..=count).zip(hints) {
-        _ = writeln!(text, "Hint {number} of {all}\n  {}", paragraph(hint));
+        _ = writeln!(text, "Hint {number}{total}\n  {}", paragraph(hint));
     }
     if count == all {
         let hint = shift.command("hint");
@@ -219,6 +217,7 @@ pub(super) fn verdict(
     if !result.mitigated || !result.repaired {
         steps.push(("Try this outage again", shift.command("reset")));
     }
+    steps.push(("Continue the path", "splitbrain".into()));
     text.extend(steps.iter().map(|(step, command)| format!("  {step:<26}{command}\n")));
     text
 }

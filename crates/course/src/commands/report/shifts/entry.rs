@@ -135,10 +135,9 @@ impl<'a> Entry<'a> {
     }
 
     fn actions(&self) -> String {
-        let timeline =
-            format!("The [full timeline]({}) also shows what I looked at.", self.timeline);
+        let timeline = format!("The [full timeline]({}) lists every command.", self.timeline);
         if self.actions.is_empty() {
-            return format!("I changed nothing during the outage. {timeline}\n\n");
+            return format!("{timeline}\n\n");
         }
         let mut out = format!("**What I changed during the outage.** {timeline}\n\n");
         for (number, (at_ms, label)) in (1..).zip(&self.actions) {
@@ -157,7 +156,11 @@ impl<'a> Entry<'a> {
             Some(false) => "It did not earn the medal.",
             None => "It was not graded.",
         };
-        let mut out = format!("**My diagnosis**, before the cause was revealed. {verdict}\n\n");
+        let help = self.result.assistance;
+        let is_unaided = help.attempt == 1 && !help.saw_answers && !help.knew_cause;
+        let when =
+            if is_unaided { "before the cause was revealed" } else { "with prior knowledge" };
+        let mut out = format!("**My diagnosis**, {when}. {verdict}\n\n");
         for cause in &diagnosis.causes {
             _ = writeln!(out, "- Cause: {}", text(cause));
         }
@@ -174,7 +177,7 @@ impl<'a> Entry<'a> {
         let (title, verdict) = if self.result.fixed {
             ("My fix", "passes the drills, which repeat the trigger along with other failures")
         } else {
-            ("My changes to the code", "does not pass the drills yet")
+            ("My code and scripts", "has not earned the medal for a lasting fix")
         };
         let mut out = format!(
             "**{title}.** [The diff]({}) changes {}, and {verdict}.",
