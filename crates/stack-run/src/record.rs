@@ -49,6 +49,8 @@ pub struct Record {
     /// When the clients started. Entries are logged only from then on.
     pub begin: u64,
     pub has_begun: bool,
+    /// When the clients were killed at the end of the run.
+    pub clients_killed: Option<u64>,
     /// The current time, or the end of a finished run.
     pub now: u64,
     pub calls: TiVec<CallId, Call>,

@@ -38,9 +38,10 @@ fn play(lab: &Path, seed: u64, input: &str, expected: &[&str]) -> String {
 }
 
 /// It is printed outside any lab, so that it is not recorded.
-fn answer_sheet(seed: u64) -> String {
+fn answer_sheet(seed: u64, language: &str) -> String {
     let mut hint = Command::new(SPLITBRAIN);
     hint.current_dir("/").args(["hint", "shift", "--answers", &format!("--seed={seed}")]);
+    hint.args(["--language", language]);
     String::from_utf8(hint.output().expect("it starts").stdout).expect("it is text")
 }
 
@@ -87,8 +88,8 @@ fn selected_causes(file: &str) -> Vec<PathBuf> {
 fn each_cause_rewards_its_answers_and_rejects_mistakes() {
     for cause in selected_causes("fix.patch") {
         let manifest = read(cause.join("cause.toml"));
-        let seed = (1..=8).find(|it| manifest.contains(title(&answer_sheet(*it)))).unwrap();
-        let (lab, sheet) = (&new_lab(&seed.to_string()), &answer_sheet(seed));
+        let seed = (1..=8).find(|it| manifest.contains(title(&answer_sheet(*it, "js")))).unwrap();
+        let (lab, sheet) = (&new_lab(&seed.to_string()), &answer_sheet(seed, "js"));
         let shift = &lab.join(format!("shifts/{seed}"));
         let harmful = commands(sheet, "What makes it worse") + "end\n";
         play(lab, seed, &harmful, &["✗ mitigated", "made the outage worse"]);
@@ -152,7 +153,7 @@ fn a_killed_shift_resumes_and_replays_with_its_input_and_deploys() {
 #[test]
 fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
     let (lab, seed) = (&new_lab("portfolio"), 6);
-    let input = commands(&answer_sheet(seed), "How to stop") + "note <b>locks\n";
+    let input = commands(&answer_sheet(seed, "js"), "How to stop") + "note <b>locks\n";
     let input = input + "curl -s partner:8080/internal/conditions\n";
     let input = input + "cat ../../system.toml\nend\n";
     play(lab, seed, &input, &["no such route", "No such file", "✓ mitigated"]);

@@ -103,7 +103,7 @@ fn other_users_are_sent_to_the_last_place_of_an_object_that_the_visit_creates() 
 #[test]
 fn a_limit_from_the_setup_is_lowered() {
     let here = club("course", "", r#"{ post = "{app}/enrol", json.name = "{unique}" }"#);
-    let messages = check_broken_and_fixed(&here, &[["POST /enrol", "RACE-DATA", "write skew"]]);
+    let messages = check_broken_and_fixed(&here, &[["POST /enrol", "RACE-DATA", "check then act"]]);
     assert!(messages.contains("courses.capacity is 6"), "{messages}");
 }
 

@@ -77,6 +77,13 @@ pub fn all<'a>(system: &System, record: &'a Record) -> Vec<Series<'a>> {
     since(system, record, Position::default(), &BTreeSet::new())
 }
 
+/// Whether a request was still on its way when its client was killed, and got no response. Servers
+/// such as axum cancel a request whose client has gone.
+fn is_abandoned(record: &Record, request: &Call) -> bool {
+    let is_late = record.clients_killed.is_some_and(|killed| request.sent >= killed);
+    is_late && request.outcome().is_none()
+}
+
 /// The series from a position on, including some `earlier` calls.
 pub(super) fn since<'a>(
     system: &System,
@@ -90,6 +97,7 @@ pub(super) fn since<'a>(
         let call = &record.calls[id];
         let source = match system.role(call.from) {
             _ if call.ended.is_some_and(|it| it < record.begin) => continue,
+            Role::Client if is_abandoned(record, call) => continue,
             Role::Client => Source::ClientRequest,
             Role::Machine if system.program(call.from).preset.is_none() => Source::Service,
             _ => continue,

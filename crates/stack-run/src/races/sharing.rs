@@ -23,7 +23,8 @@ pub(crate) fn shares_data(system: &System, record: &Record, step: &Step, serial:
     let all = || first.iter().chain(&second).copied();
     let is_understood = |call: &Call| {
         matches!(call.resource, Resource::Table(_))
-            || call.kind.signature.commit.is_some()
+            // SQLite's reads cannot be seen.
+            || call.kind.signature.commit.is_some() && !call.is_file_operation()
             || is_redis(call) && matches!(call.resource, Resource::Key(_))
             || system.program(call.to).builtin.is_some()
     };

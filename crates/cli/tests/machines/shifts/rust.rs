@@ -23,10 +23,10 @@ struct Shift {
 impl Shift {
     fn start(name: &str, seed: u64, language: &str) -> Self {
         let lab = new_lab(&format!("{name}-{seed}"));
-        let options = format!("shift --seed {seed} --language {language}");
-        check(&lab, &format!("watch {options}"), 0, &["name the cause"]);
+        let watch = format!("watch shift --seed {seed} --language {language}");
+        check(&lab, &watch, 0, &["name the cause"]);
         sh(&lab, &format!("mkdir starter; cp shifts/{seed}/*.[jr]s shifts/{seed}/*.sql starter"));
-        let sheet = check(Path::new("/"), &format!("hint {options} --answers"), 0, &[]);
+        let sheet = answer_sheet(seed, language);
         Self { directory: lab.join(format!("shifts/{seed}")), sheet, lab, seed }
     }
 
@@ -80,7 +80,7 @@ impl Shift {
 fn seed_of(cause: &Path) -> u64 {
     let manifest = read(cause.join("cause.toml"));
     let mut seeds = FIRST_SEED..FIRST_PAIR;
-    seeds.find(|seed| manifest.contains(title(&answer_sheet(*seed)))).unwrap()
+    seeds.find(|seed| manifest.contains(title(&answer_sheet(*seed, "rust")))).unwrap()
 }
 
 #[test]

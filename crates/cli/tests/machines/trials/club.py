@@ -134,7 +134,7 @@ def post_badge(_, name):
     with nullcontext() if FIXED else worker():
         with database() as sql:
             sql("insert or replace into guests values (?)", name)
-        call(f"http://localhost:{os.environ['PORT']}/member")
+        call(f"http://localhost:{os.environ['PORT']}/member", timeout=None)
 
 
 def post_donation(_, name):

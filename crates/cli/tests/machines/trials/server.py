@@ -8,9 +8,9 @@ from urllib.request import Request, urlopen
 FIXED = os.environ["FIXED"] == "1"
 
 
-def call(url, key=None, **fields):
+def call(url, key=None, timeout=5, **fields):
     headers = {"Idempotency-Key": key} if key else {}
-    with urlopen(Request(url, json.dumps(fields).encode(), headers), timeout=5) as response:
+    with urlopen(Request(url, json.dumps(fields).encode(), headers), timeout=timeout) as response:
         return json.load(response)
 
 

@@ -50,6 +50,7 @@ pub(super) fn stop_clients(run: &mut Run<'_>) -> Result<(), Halt> {
 }
 
 pub(super) fn kill_clients(run: &mut Run<'_>) {
+    run.world.record.clients_killed = Some(run.world.now());
     for host in Vec::from_iter(run.world.clients()) {
         run.world.kill(host, DiskLoss::KeepAll);
     }

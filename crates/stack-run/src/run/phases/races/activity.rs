@@ -17,12 +17,16 @@ pub(super) const LONG_WAIT: u64 = 65 * SECOND;
 pub(super) const BRIEF: u64 = 20 * MS;
 /// No wait continues after this many calls, because a service may poll without a pause.
 const CALLS_MAX: usize = 400;
+/// SQLite's reads cannot be seen, so a worker is assumed to poll it at least this often.
+const SQLITE_PERIOD: u64 = 10 * SECOND;
 
 #[derive(Default)]
 pub(super) struct Activity {
     /// The calls of an idle system, each with whether it finds anything.
     idle: BTreeSet<(CallKind, bool)>,
     periods: BTreeMap<CallKind, u64>,
+    /// The assumed period of any polls that leave no calls behind.
+    unseen_period: u64,
 }
 
 /// The reads and writes of the user's services, from a position in the record on.
@@ -44,6 +48,10 @@ impl Activity {
     pub(super) fn learn(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
         let (first, mut last) = (run.world.record.calls.len(), BTreeMap::new());
         run.until(LONG_WAIT, |run| run.world.record.calls.len() > first + CALLS_MAX)?;
+        let has_sqlite = run.system.programs.iter().any(|program| program.sqlite.is_some());
+        if has_sqlite && run.recipe.behavior().has_further_trials {
+            self.unseen_period = SQLITE_PERIOD;
+        }
         for (id, call) in service_calls(run, 0) {
             let period = call.sent - last.insert((call.from, &call.kind), call.sent).unwrap_or(0);
             if id.0 >= first || call.ended.is_none() {
@@ -64,7 +72,7 @@ impl Activity {
 
     /// How long it may take for a timer to notice new work.
     pub(super) fn longest_period(&self) -> u64 {
-        self.periods.values().max().map_or(0, |it| it + BRIEF)
+        self.periods.values().max().map_or(0, |it| it + BRIEF).max(self.unseen_period)
     }
 
     pub(super) fn shortest_period(&self) -> Option<u64> {
@@ -101,6 +109,9 @@ impl Activity {
         let polls = polls.rev().filter_map(|it| self.periods.get_key_value(&it.1.kind));
         let poll = polls.max_by_key(|it| it.1.next_multiple_of(4 * BRIEF));
         let delay = first.sent.saturating_sub(request.ended?) + poll.map_or(0, |it| *it.1);
+        // The next poll may be further away than this one was.
+        let is_polled_unseen = poll.is_none() && delay > BRIEF;
+        let delay = if is_polled_unseen { delay.max(self.unseen_period) } else { delay };
         Some(Background {
             quiet: pause.max(delay + BRIEF),
             pause,

@@ -215,7 +215,8 @@ impl Explorer {
             // A double click on the last place may be harmless, although two users can both get it.
             let is_lowered = matches!(start, Start::Lowered(_));
             let is_same = |pair: &Pair| {
-                let has_same_users = pair.kind.shares_object() == test.pair.kind.shares_object();
+                let users = |kind: &PairKind| (kind.has_two_users(), kind.shares_object());
+                let has_same_users = users(&pair.kind) == users(&test.pair.kind);
                 let is_same_start = pair.steps == test.pair.steps && pair.start == start;
                 is_same_start && (has_same_users || !is_lowered)
             };

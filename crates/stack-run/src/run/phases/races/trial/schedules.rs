@@ -271,6 +271,11 @@ impl TrialRun<'_, '_, '_> {
     }
 
     fn work_time(&self, side: usize, limit: u64) -> u64 {
+        // A held commit locks all of SQLite, and the other writers would soon give up.
+        let calls = &self.driver.run.world.record.calls;
+        let held = self.trial.held.as_ref().map(|(_, call, _)| &calls[*call]);
+        let is_locked = held.is_some_and(|call| call.is_sqlite_commit());
+        let limit = if is_locked { HOLD_MAX } else { limit };
         self.driver.steps[self.pair.steps[side]]
             .background
             .as_ref()
