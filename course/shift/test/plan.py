@@ -9,7 +9,15 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import TypeVar
 
-from customers import BusinessVisitor, Buyer, Customer, DeliveryVisitor, PageVisitor, partner, prices
+from customers import (
+    BusinessVisitor,
+    Buyer,
+    Customer,
+    DeliveryVisitor,
+    PageVisitor,
+    partner,
+    prices,
+)
 from oncall import receive, request, rng, send
 from postgres import Connection
 

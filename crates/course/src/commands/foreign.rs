@@ -28,7 +28,7 @@ use splitbrain_sim::measures::Reading;
 use super::confine::{Confinement, Rights};
 use super::lab::{Lab, State};
 use super::snapshot::{Links, Snapshot};
-use super::{init, manifest, places};
+use super::{manifest, places};
 use crate::folder::Folder;
 use crate::project::STORE;
 
@@ -72,7 +72,7 @@ impl Foreign {
             confinement: Confinement::find(),
         };
         fill(&foreign.lab.root)?;
-        foreign.lab = init::make(&foreign.lab.root)?;
+        foreign.lab = Lab::create(&foreign.lab.root)?;
         Ok(foreign)
     }
 

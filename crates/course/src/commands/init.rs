@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 use splitbrain_lab::write_out;
 
 use super::files::{is_current, write_files};
-use super::lab::{Lab, State};
+use super::lab::Lab;
 use super::overview;
 use crate::folder::exercises;
 
@@ -31,7 +31,7 @@ pub(super) fn init(folder: &Path) -> Result<u8> {
     if !is_empty {
         bail!("{} is not empty; choose a new or empty directory", folder.display());
     }
-    let lab = make(folder)?;
+    let lab = Lab::create(folder)?;
     let first = exercises().first().context("there are no exercises")?;
     write_out(&format!(
         "Created {}.\n\n{}\nThe first exercise takes {} minutes. To start:\n{}  cd {}\n  splitbrain\n",
@@ -63,16 +63,6 @@ fn path_command() -> Option<String> {
 fn shell_word(path: &Path) -> String {
     let text = path.to_string_lossy();
     shlex::try_quote(&text).map_or_else(|_| text.to_string(), String::from)
-}
-
-/// Creates a new lab folder. Earlier files of a learner in it stay.
-pub(super) fn make(folder: &Path) -> Result<Lab> {
-    write_files(folder)?;
-    let first = exercises().first().context("there are no exercises")?;
-    let state = State { current: first.name.into(), ..State::default() };
-    let lab = Lab { root: folder.canonicalize()?, state };
-    lab.save()?;
-    Ok(lab)
 }
 
 #[cfg(test)]

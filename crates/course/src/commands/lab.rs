@@ -126,6 +126,16 @@ pub(crate) enum Record {
 }
 
 impl Lab {
+    /// Creates a new lab folder. Earlier files of a learner in it stay.
+    pub(super) fn create(folder: &Path) -> Result<Self> {
+        files::write_files(folder)?;
+        let first = exercises().first().context("there are no exercises")?;
+        let state = State { current: first.name.into(), ..State::default() };
+        let lab = Self { root: folder.canonicalize()?, state };
+        lab.save()?;
+        Ok(lab)
+    }
+
     /// The lab folder that contains the current folder, if there is one.
     pub(crate) fn find() -> Result<Option<Self>> {
         Self::folder()?.map(|folder| Self::open(&folder)).transpose()

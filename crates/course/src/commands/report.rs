@@ -50,7 +50,7 @@ use splitbrain_lab::{Session, write_err};
 
 use super::exam::{Exam, Examined};
 use super::journal::NOTE;
-use super::lab::{Lab, Record};
+use super::lab::{Lab, Record, State};
 use super::outcome::Outcome;
 use super::real::extensions::Extension;
 use super::snapshot::{Links, Snapshot};
@@ -106,24 +106,8 @@ enum Scope {
 /// Grades everything that is solved again, and writes the portfolio.
 pub fn report(options: &Report) -> Result<u8> {
     let mut lab = Lab::here()?;
-    let state = &mut lab.state;
-    state.author = options.author.clone().or(state.author.take());
-    state.splitbrain_url = options.splitbrain_url.clone().or(state.splitbrain_url.take());
-    state.demo_url = options.demo_url.clone().or(state.demo_url.take());
-    if let Some(statement) = &options.assistants {
-        let statement = Vec::from_iter(statement.split_whitespace()).join(" ");
-        ensure!(
-            width(&statement) <= ASSISTANTS_MAX,
-            "--assistants takes up to {ASSISTANTS_MAX} characters; put the details in {README}"
-        );
-        state.assistants = Some(statement).filter(|it| !it.is_empty());
-    }
-    // Grading takes minutes, so a mistake in these is told first.
-    state
-        .splitbrain_url
-        .iter()
-        .chain(&state.demo_url)
-        .try_for_each(|it| repository::check_url(it))?;
+    // Grading takes minutes, so a mistake in the options or in these files is told first.
+    remember(options, &mut lab.state)?;
     design::sections(&lab.root)?;
     let export = options.export.as_deref().map(|folder| Export::to(folder, &lab)).transpose()?;
     Readme::read(export.as_ref().map_or(&lab.root, |it| &it.folder))?;
@@ -170,6 +154,22 @@ pub fn report(options: &Report) -> Result<u8> {
         if portfolio.has_store() { EXPORT } else { "" }
     ))?;
     Ok(0)
+}
+
+/// Keeps the options for later reports.
+fn remember(options: &Report, state: &mut State) -> Result<()> {
+    state.author = options.author.clone().or(state.author.take());
+    state.splitbrain_url = options.splitbrain_url.clone().or(state.splitbrain_url.take());
+    state.demo_url = options.demo_url.clone().or(state.demo_url.take());
+    if let Some(statement) = &options.assistants {
+        let statement = Vec::from_iter(statement.split_whitespace()).join(" ");
+        ensure!(
+            width(&statement) <= ASSISTANTS_MAX,
+            "--assistants takes up to {ASSISTANTS_MAX} characters; put the details in {README}"
+        );
+        state.assistants = Some(statement).filter(|it| !it.is_empty());
+    }
+    state.splitbrain_url.iter().chain(&state.demo_url).try_for_each(|it| repository::check_url(it))
 }
 
 /// What the portfolio contains, such as `2 exercises, plus 1 library analysis`.

@@ -77,10 +77,10 @@ pub fn all<'a>(system: &System, record: &'a Record) -> Vec<Series<'a>> {
     since(system, record, Position::default(), &BTreeSet::new())
 }
 
-/// Whether a request was still on its way when its client was killed, and got no response. Servers
-/// such as axum cancel a request whose client has gone.
+/// Whether a request had only just been sent when its client was killed, and got no response.
+/// Servers such as axum cancel a request whose client has gone.
 fn is_abandoned(record: &Record, request: &Call) -> bool {
-    let is_late = record.clients_killed.is_some_and(|killed| request.sent >= killed);
+    let is_late = record.clients_killed.is_some_and(|killed| request.sent + LONG_WAIT > killed);
     is_late && request.outcome().is_none()
 }
 

@@ -105,7 +105,7 @@ pub(super) fn highlight(all: &[Shown], root: &Path) -> Option<Highlight> {
     })
 }
 
-/// The picture of the latest failure that was fixed in an exercise, even if the starter code had it.
+/// The picture of the latest failure that was fixed in an exercise, even if the starter had it.
 pub(super) fn last_picture(root: &Path, folder: &Folder) -> Option<String> {
     let latest_first = journal::repairs(root).into_iter().rev().map(|(_, repair)| repair);
     latest_first

@@ -37,7 +37,7 @@ fn varied_causes(index: u64) -> Vec<u64> {
     if round > 0 {
         Rng::new(round).shuffle(&mut singles);
     }
-    let position = (index % length) as usize;
+    let position = usize::try_from(index % length).expect("a round is short");
     match singles.get(position) {
         Some(cause) => vec![*cause],
         None => PAIRS[position - singles.len()].to_vec(),

@@ -115,7 +115,7 @@ fn found(world: &World<'_>, target: TargetFinding<'_>) -> Option<Found> {
             events,
             panicked,
             last_words,
-            updated_nodes: updated_nodes(&world, &named),
+            updated_nodes: updated_nodes(world, &named),
             named,
         });
     }
@@ -130,7 +130,7 @@ fn found(world: &World<'_>, target: TargetFinding<'_>) -> Option<Found> {
     let first = alike.map(operations).min_by_key(ends)?;
     let at = Time::from_nanos(ends(&first));
     let named = named(first);
-    let updated_nodes = updated_nodes(&world, &named);
+    let updated_nodes = updated_nodes(world, &named);
     Some(Found { found_by: FoundBy::Judge, at, events, panicked, last_words, named, updated_nodes })
 }
 

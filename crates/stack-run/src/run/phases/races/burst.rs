@@ -71,7 +71,7 @@ pub(super) fn try_burst(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Opti
         burst.note_errors();
         return Ok(None);
     }
-    Ok(Some(burst.finding(trial, later, stall)))
+    Ok(Some(burst.finding(trial, later.as_ref(), stall)))
 }
 
 /// Copies of one user are enough, unless the request looks as if it needs two slots.
@@ -199,7 +199,7 @@ impl Burst<'_, '_, '_> {
     }
 
     /// The timeline follows one request that has got a connection, and then the later one.
-    fn finding(&self, mut trial: Trial, later: Option<Reply>, stall: Option<u64>) -> Found {
+    fn finding(&self, mut trial: Trial, later: Option<&Reply>, stall: Option<u64>) -> Found {
         let Driver { run, steps, .. } = &*self.driver;
         let record = &run.world.record;
         let held = self.held.first().map(|id| &record.calls[*id]);
@@ -212,7 +212,7 @@ impl Burst<'_, '_, '_> {
         let root = self.held.first().map(|id| record.root(*id));
         let first = self.replies.iter().find(|reply| reply.call == root).or(self.replies.first());
         trial.requests.extend(first.and_then(|reply| reply.call).map(|id| (id, A)));
-        trial.requests.extend(later.as_ref().and_then(|reply| reply.call).map(|id| (id, B)));
+        trial.requests.extend(later.and_then(|reply| reply.call).map(|id| (id, B)));
 
         let count = self.replies.len();
         let failed = self.replies.iter().filter(|reply| reply.status == 0 || reply.status >= 500);
@@ -222,7 +222,7 @@ impl Burst<'_, '_, '_> {
             self.held.len(),
             held.map_or("their first call".into(), |call| call.kind.signature.to_string())
         );
-        let outcome = match (&later, stall) {
+        let outcome = match (later, stall) {
             (None, Some(stall)) => {
                 format!("the service stalls for {}, and then fails", duration(stall))
             }

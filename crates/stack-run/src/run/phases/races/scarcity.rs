@@ -4,7 +4,7 @@ use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, St
 
 use super::driver::Driver;
 use super::trial::{REPEATS_MAX, TrialRun};
-use crate::races::facts::FactKind;
+use crate::races::facts::{Fact, FactKind};
 use crate::races::gaps::Gap;
 use crate::races::limits::{self, Room};
 use crate::races::plan;
@@ -34,7 +34,7 @@ impl Clues {
             has_reads: uses_sqlite || !reads.is_empty(),
             counts_rows: reads.iter().any(|call| call.text.to_lowercase().contains("count(")),
             checks_its_table: inserts.any(|fact| uses_sqlite || tables.contains(&fact.subject.1)),
-            has_rows: serial.facts.iter().any(|fact| fact.is_row()),
+            has_rows: serial.facts.iter().any(Fact::is_row),
         }
     }
 }

@@ -89,9 +89,8 @@ fn gate(written: &'static str, fails_open: bool) -> Script {
                 is_banned = status.is_some();
             }
             let status = match (is_write, status) {
-                (true, Some(_)) => 200,
                 (false, Some(_)) if is_banned => 403,
-                (false, Some(_)) => 200,
+                (_, Some(_)) => 200,
                 (false, None) if fails_open => 200,
                 (_, None) => 503,
             };

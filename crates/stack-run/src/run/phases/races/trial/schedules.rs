@@ -8,6 +8,7 @@ use splitbrain_stack_model::time::{MS, SECOND};
 use super::{OVER_A_SECOND, TrialRun};
 use crate::races::points::{Cut, Moment, Point};
 use crate::races::trial::{A, B, Schedule};
+use crate::record::Call;
 use crate::record::{CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
 use crate::run::coordinator::Run;
@@ -274,7 +275,7 @@ impl TrialRun<'_, '_, '_> {
         // A held commit locks all of SQLite, and the other writers would soon give up.
         let calls = &self.driver.run.world.record.calls;
         let held = self.trial.held.as_ref().map(|(_, call, _)| &calls[*call]);
-        let is_locked = held.is_some_and(|call| call.is_sqlite_commit());
+        let is_locked = held.is_some_and(Call::is_sqlite_commit);
         let limit = if is_locked { HOLD_MAX } else { limit };
         self.driver.steps[self.pair.steps[side]]
             .background
