@@ -160,7 +160,8 @@ fn no_file_of_the_learner_is_lost_by_an_adoption_or_an_update() {
     assert!(!lab.0.join("store/src/node/mine.rs").exists());
     assert_eq!(lab.read("store/src/node.rs"), lab.read("solutions/store/one-group/src/node.rs"));
     lab.says("adopt moving-shards", 0, "also includes: one-group, many-groups");
-    assert_eq!(lab.says("progress", 0, "").matches("our version").count(), 3);
+    // The second stage is listed both on the path and under "More".
+    assert_eq!(lab.says("progress", 0, "").matches("our version").count(), 4);
     lab.says("adopt one-group --undo", 3, "first: splitbrain adopt moving-shards --undo");
     lab.write("store/src/node.rs", "// changed since");
     lab.says("adopt moving-shards --undo", 0, "kept/3-before-undo");

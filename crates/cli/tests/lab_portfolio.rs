@@ -36,8 +36,8 @@ fn a_shift_opens_the_portfolio_and_shows_the_work() {
             "in Rust and JavaScript",
             "### Shift 1000002",
             "](portfolio/shift-1000002.svg)",
-            "1. At 15.0 s: ``redis-cli set `<script>` 0``",
-            "20. At 34.0 s: ``redis-cli set `<script>` 19``",
+            "1. At 15.0 s: `` redis-cli set `<script>` 0 ``",
+            "20. At 34.0 s: `` redis-cli set `<script>` 19 ``",
             "Cause: Requests stop halfway",
             "Evidence: `traces failed`",
             "+select '<script>';",
@@ -134,7 +134,7 @@ fn the_warm_up_is_left_out_and_only_a_blank_start_has_a_share() {
             "\n-        let boot",
         ],
     );
-    assert!(!readme.contains("echo") && !readme.contains("share"), "{readme}");
+    assert!(!readme.contains("echo") && !readme.contains("share of"), "{readme}");
 }
 
 /// A shift in Rust with a diagnosis, and many actions.

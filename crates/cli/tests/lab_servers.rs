@@ -117,7 +117,8 @@ fn an_export_of_the_first_stage_is_a_working_project() {
     assert!(output.as_ref().unwrap().status.success(), "{output:?}");
     assert!(export.read("splitbrain/report/index.html").contains("power fails during a write"));
     assert!(!export.read("README.md").contains("What I implemented"), "the log was adopted");
-    assert_eq!(fs::read_dir(export.0.join("src")).unwrap().count(), 2, "main.rs and log.rs");
+    let sources = fs::read_dir(export.0.join("src")).unwrap();
+    assert_eq!(sources.count(), 3, "main.rs, log.rs and unit_tests.rs");
     export.says("verify .", 0, "This excludes provided/");
 
     let mut cargo = Command::new("cargo");

@@ -141,7 +141,10 @@ fn the_skeleton_and_each_stage_have_no_warnings() {
 fn adopting_all_stages_gives_our_solution() {
     let last = project().stages.last().expect("there are stages");
     let mut files = adopted(last);
-    files.retain(|file, _| file.starts_with("src/"));
+    // Only the skeleton has a place for the learner's own tests.
+    files.retain(|file, _| file.starts_with("src/") && file != "src/unit_tests.rs");
+    let main = files["src/main.rs"].replace("#[cfg(test)]\nmod unit_tests;\n", "");
+    files.insert("src/main.rs".into(), main);
     let mut ours = project().solution(last.number);
     ours.retain(|file, _| file.starts_with("src/"));
     assert!(files == ours, "the solution differs from the skeleton outside of the stages' modules");
