@@ -30,7 +30,7 @@ pub mod observed;
 pub mod plan;
 pub mod points;
 pub mod recording;
-mod retries;
+pub(crate) mod retries;
 pub mod shards;
 pub(crate) mod sharing;
 pub mod step;

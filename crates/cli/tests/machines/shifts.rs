@@ -128,7 +128,7 @@ fn a_killed_shift_resumes_and_replays_with_its_input_and_deploys() {
     check(lab, "reset shift", 3, &["another terminal"]);
     child.kill().unwrap();
     child.wait().unwrap();
-    check(lab, "list", 0, &["resume your on-call shift"]);
+    check(lab, "list", 0, &["Resume it: splitbrain watch shift"]);
     check(lab, "check shift", 3, &["type 'end'"]);
     check(&lab.join("shifts/1"), "check --json", 3, &["type 'end'"]);
     check(lab, "hint shift", 0, &["Hint 2 of"]);
@@ -164,9 +164,10 @@ fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
     check(lab, "report", 0, &["Grading shift 6"]);
     assert_eq!(read(lab.join("shifts/6/result.json")), result);
     let page = read(lab.join("report.html"));
-    for part in ["if nobody acts", "note &lt;b&gt;locks", "A slow export.", "is a draft"] {
+    for part in ["if nobody acts", "pg_terminate_backend", "A slow export.", "is a draft"] {
         assert!(page.contains(part) && !page.contains("Coming soon"), "{part}: {page}");
     }
+    assert!(read(lab.join("shifts/6/TIMELINE.md")).contains("note <b>locks"));
     sh(lab, "git init -q && git add -A && git checkout-index -a --prefix=clone/");
     check(lab, "verify clone", 2, &["shift 6", "need --real"]);
     let mut verify = Command::new(SPLITBRAIN);
@@ -201,7 +202,7 @@ fn a_foreign_journal_needs_consent_and_edited_tests_earn_nothing() {
     let result: Value = serde_json::from_str(&read(lab.join("shifts/1/result.json"))).unwrap();
     assert!(result["mitigated"] == false && result["repaired"] == false, "{result}");
     check(lab, "report", 0, &["0 of 3 medals"]);
-    assert!(read(lab.join("README.md")).contains("| not measured |"));
+    assert!(read(lab.join("README.md")).contains("**Customers harmed:** not measured"));
     write(lab, "shifts/1/journal.jsonl", &journal.replace("echo", "true"));
     check(lab, "check shift", 3, &["--real"]);
 }

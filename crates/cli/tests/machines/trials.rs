@@ -80,6 +80,14 @@ fn an_ignored_key_and_a_swallowed_error_are_reported_but_a_recorded_failure_is_n
 }
 
 #[test]
+fn a_job_must_be_finished_after_its_worker_crashes() {
+    let here = club("stuck", BANK, r#"{ post = "{app}/statement", json.name = "{unique}" }"#);
+    let races = [["POST /statement", "RACE-SUCCESS", "stuck job"]];
+    let messages = check_broken_and_fixed(&here, &races);
+    assert!(messages.contains("10 minutes after the restart"), "{messages}");
+}
+
+#[test]
 fn a_failed_payment_must_not_be_recorded_as_done() {
     let here = club("unpaid", BANK, r#"{ post = "{app}/donation", json.name = "{unique}" }"#);
     check_broken_and_fixed(&here, &[["POST /donation", "RACE-SUCCESS", "swallowed error"]]);

@@ -183,6 +183,12 @@ impl Pattern {
         fix: "respond with an error, or retry the call from an outbox until it succeeds",
         lesson: "idempotent-endpoint",
     };
+    pub(crate) const STUCK_JOB: Self = Self {
+        name: "stuck job",
+        fix: "keep a job in durable storage until it is done, and hand it out again when its lease \
+              expires",
+        lesson: "queues",
+    };
     pub(crate) const POOL_DEADLOCK: Self = Self {
         name: "pool deadlock",
         fix: "pass on the connection or worker that a request has, instead of waiting for another",

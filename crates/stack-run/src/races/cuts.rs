@@ -35,7 +35,10 @@ pub(crate) fn cuts(
     let once = set_of(once.map(|call| call.kind.signature.to_string()));
 
     let mut places = foreground(system, record, &own);
-    places.extend(background(system, record, &undisturbed.calls_of(None)));
+    let work = undisturbed.calls_of(None);
+    places.extend(background(system, record, &work));
+    let last_effect = work.iter().rfind(|id| is_side_effect(system, &record.calls[**id]));
+    places.extend(last_effect.map(|id| (Moment::Crash, *id, Side::Caller)));
     if let Some((id, _)) = undisturbed.requests.first()
         && (has_key || effects.count() > 0)
     {
@@ -44,7 +47,7 @@ pub(crate) fn cuts(
     places.shared_sort_by_key(|(moment, id, _)| (*moment, !is_write(&record.calls[*id])));
 
     let count = places.len();
-    places.retain(|(_, id, _)| is_survived(system, &record.calls[*id]));
+    places.retain(|(moment, id, _)| is_survived(system, *moment, &record.calls[*id]));
     let is_limited = places.len() < count;
     let cuts = places.into_iter().map(|(moment, id, sender)| {
         let point = match all.iter().position(|other| *other == id) {
@@ -120,7 +123,10 @@ fn can_fail(call: &Call) -> bool {
     !call.is_blocking && call.flow != Flow::Delivery
 }
 
-fn is_survived(system: &System, call: &Call) -> bool {
+fn is_survived(system: &System, moment: Moment, call: &Call) -> bool {
+    if moment == Moment::Crash {
+        return system.program(call.from).survives.contains(&FaultKind::Crash);
+    }
     let fault = if call.is_file_operation() { FaultKind::DiskFull } else { FaultKind::Reset };
     [call.from, call.to].iter().all(|host| system.program(*host).survives.contains(&fault))
 }

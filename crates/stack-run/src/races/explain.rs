@@ -8,6 +8,7 @@ use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::protocol::{CallClass, Effect, Resource};
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
+use splitbrain_stack_model::time::SECOND;
 
 use super::compare::{Difference, RESPONSES, status_text};
 use super::effects::SideEffect;
@@ -71,6 +72,13 @@ fn sentence(
     let request = &names[A];
     let failed = trial.held.as_ref().map(|(_, call, _)| &record.calls[*call].kind.signature);
     let failed = failed.map(ToString::to_string).unwrap_or_default();
+    if difference.id == RACE_SUCCESS && has_crashed(trial) {
+        let minutes = trial.waited / (60 * SECOND);
+        return format!(
+            "when a worker crashes, the job that {request} has accepted is stuck: {minutes} \
+             minutes after the restart, its {failed} has not been sent"
+        );
+    }
     if difference.id == RACE_SUCCESS {
         let status = trial.replies[A].as_ref().map_or(0, |reply| reply.status);
         let result = match difference.subjects.first() {
@@ -86,6 +94,7 @@ fn sentence(
         Some(Moment::Acceptance) => format!("when {request} loses the response to its {failed}"),
         Some(Moment::Response) => format!("when {request} is retried after its response is lost"),
         Some(Moment::Background) => format!("when the background work of {request} fails halfway"),
+        Some(Moment::Crash) => format!("when a worker crashes during the job of {request}"),
         _ => situation(pair, names),
     };
     match difference.repeated_effect().filter(|_| difference.error.is_none()) {
@@ -257,10 +266,15 @@ fn overwrites_its_read(record: &Record, trial: &Trial) -> bool {
         || is_redis(write) && reads.any(|read| read.resource == write.resource && has_found(read))
 }
 
+fn has_crashed(trial: &Trial) -> bool {
+    trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::Crash)
+}
+
 fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
     let ignores_key = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::Response);
     let follows_effect = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::AfterEffect);
     match difference.repeated_effect() {
+        _ if difference.id == RACE_SUCCESS && has_crashed(trial) => Pattern::STUCK_JOB,
         _ if difference.id == RACE_SUCCESS => Pattern::SWALLOWED_ERROR,
         Some(SEND) => Pattern::REPEATED_EMAIL,
         Some(_) => Pattern::REPEATED_CALL,

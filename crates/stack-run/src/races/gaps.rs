@@ -18,6 +18,7 @@ pub enum Gap {
     Burst,
     FullPool,
     DailyJob,
+    Resume,
 }
 
 /// A gap stays open unless some other trial of the same request has closed it.
@@ -65,6 +66,10 @@ impl Gap {
                 format!("some failed calls of {requests}: it doesn't make the same calls each time")
             }
             Self::Retry => format!("failed calls of {requests}: the request could not be repeated"),
+            Self::Resume => format!(
+                "whether the job of {requests} is resumed after a crash: the services poll too \
+                 often to wait for that"
+            ),
             Self::DailyJob => {
                 format!("{requests}: after one visit, no email or row was written every day")
             }

@@ -43,6 +43,8 @@ pub(crate) enum Moment {
     AfterCommit,
     /// A call before anything has been committed.
     Early,
+    /// The last side effect of the background work, along with the worker itself.
+    Crash,
 }
 
 /// Where to hold a request with these calls, starting with the most promising point. A hold only

@@ -2,18 +2,23 @@
 //!
 //! A side effect must not happen twice, if the service could have avoided that. After an error and
 //! a retry, the rows must be those of sending the request once or twice, unless the service has
-//! recorded the failure. After a 2xx, later reads must return what they do without the failure.
+//! recorded the failure. After a 2xx, later reads must return what they do without the failure,
+//! and a job must be finished even if its worker crashes.
+
+use splitbrain_stack_model::time::SECOND;
 
 use super::compare::{Difference, References, contrast};
 use super::effects::SideEffect;
 use super::facts::{Fact, FactKind, Subject};
 use super::mask::{View, differing};
 use super::points::{Cut, Moment};
-use super::trial::{A, B, Schedule, Trial};
+use super::trial::{A, B, Reply, Schedule, Trial};
 use crate::check::race::{RACE_RETRY, RACE_SUCCESS};
 
 const ONCE: Schedule = Schedule::Only([true, false]);
 const WITHOUT_FAULT: &str = "undisturbed";
+/// A queue may need this long to notice that a job's worker is gone.
+pub(crate) const RESUME_MIN: u64 = 120 * SECOND;
 
 impl References {
     pub(super) fn compare_cut(&self, trial: &Trial, cut: &Cut) -> Option<Difference> {
@@ -21,6 +26,7 @@ impl References {
         let was_retried = trial.replies[B].is_some();
         let mut difference = self.repeated_effect(trial, cut).or_else(|| match cut.moment {
             Moment::Background => None,
+            Moment::Crash => self.abandoned_job(trial),
             _ if !was_retried => self.false_success(trial),
             Moment::AfterEffect | Moment::AfterCommit => self.half_done(trial, cut),
             Moment::Response if cut.has_key => self.half_done(trial, cut),
@@ -45,6 +51,11 @@ impl References {
             return None;
         }
         let mut lost = once.keys().filter(|subject| !actual.contains_key(subject));
+        if cut.moment == Moment::Crash {
+            let (_, effect) = lost.find(|(kind, _)| *kind == FactKind::Called)?;
+            let text = format!("the {effect} of {name} is lost if its worker crashes");
+            return (trial.waited >= RESUME_MIN).then_some(text);
+        }
         if trial.has_succeeded(B) {
             let (_, effect) = lost.find(|(kind, _)| *kind == FactKind::Called)?;
             return Some(format!(
@@ -116,6 +127,27 @@ impl References {
         let mut trials = self.trials.clone();
         trials.retain(|(schedule, _)| !cut.has_key || *schedule != Schedule::Serial(A));
         Self { kind: self.kind.clone(), trials }.compare_results(&trial)
+    }
+
+    /// A job that never made its last call, and has left the data unfinished without saying why.
+    fn abandoned_job(&self, trial: &Trial) -> Option<Difference> {
+        let usual = self.undisturbed().next()?;
+        let failures = |trial: &Trial| trial.facts.iter().filter(|it| it.records_failure()).count();
+        let is_accepted = trial.has_succeeded(A) && trial.replies[B].is_none();
+        if !is_accepted || trial.waited < RESUME_MIN || failures(trial) > failures(usual) {
+            return None;
+        }
+        let (actual, once) = self.with_once(trial)?;
+        // The restart may have ended the user's session.
+        let can_read = trial.reads.values().all(Reply::is_success);
+        let mut subjects = Vec::from_iter(differing(&actual, &once));
+        subjects.retain(|(kind, _)| *kind != FactKind::Read || can_read);
+        let is_call = |(kind, _): &Subject| *kind == FactKind::Called;
+        if !subjects.iter().any(is_call) || subjects.iter().all(is_call) {
+            return None;
+        }
+        let contrasts = subjects.iter().map(|it| contrast(it, &actual, &once)).collect();
+        Some(Difference { id: RACE_SUCCESS, contrasts, subjects, ..Difference::default() })
     }
 
     fn false_success(&self, trial: &Trial) -> Option<Difference> {

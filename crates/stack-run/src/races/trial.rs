@@ -74,6 +74,8 @@ pub struct Trial {
     /// The side and call that were held or cut, and when.
     pub(crate) held: Option<(usize, CallId, Range<u64>)>,
     pub(crate) cut: Option<Cut>,
+    /// How long it waited in vain for a worker to resume its job after a crash.
+    pub(crate) waited: u64,
     pub entries: Range<usize>,
     /// Its position among all trials of the run.
     pub number: u64,

@@ -65,6 +65,8 @@ pub enum TrialEvent {
     Lag,
     /// The response that is on its way to the host is lost.
     LostResponse,
+    /// The host is killed before the call that it has just sent arrives.
+    Crash,
 }
 
 /// What a fault did. Unless a variant names another host, it affects the host of its entry.

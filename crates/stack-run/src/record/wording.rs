@@ -38,6 +38,9 @@ impl Entry {
             EntryKind::Trial(TrialEvent::LostResponse) => {
                 "loses its connection before the response arrives".into()
             }
+            EntryKind::Trial(TrialEvent::Crash) => {
+                "crashes before that arrives, and restarts".into()
+            }
             EntryKind::Trial(TrialEvent::Lag) => "falls behind its primary".into(),
             _ => return None,
         };

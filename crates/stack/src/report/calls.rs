@@ -178,7 +178,7 @@ fn hit_call(formatter: &Formatter<'_>, at: usize) -> Option<CallId> {
     let entries = &formatter.result.record.entries;
     match entries[at].kind {
         EntryKind::Fault { call, .. } => call,
-        EntryKind::Trial(TrialEvent::Cut) => {
+        EntryKind::Trial(TrialEvent::Cut | TrialEvent::Crash) => {
             entries[..at].iter().rev().find_map(|entry| match entry.kind {
                 EntryKind::RequestSent(call) if entry.host == entries[at].host => Some(call),
                 _ => None,

@@ -137,7 +137,7 @@ fn both_causes_of_a_pair_can_be_found_stopped_and_fixed() {
         [["lock-queue", "retry-storm"], ["billed", "oversold"], ["stampede", "retry-storm"]];
     for (seed, causes) in (FIRST_PAIR..).zip(pairs) {
         let shift = Shift::start("pair", seed, "rust");
-        shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "drill 4"]);
+        shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "and 4)"]);
         for cause in causes {
             let fix = format!("{ROOT}/course/shift/causes/{cause}/rust/fix.patch");
             apply_to(Path::new(&fix), &shift.directory);
@@ -157,8 +157,9 @@ fn a_deploy_compiles_the_code_and_a_diagnosis_needs_evidence() {
 
     let solution = shift.solution();
     let cause = solution.lines().rev().nth(1).unwrap();
-    let input =
-        format!("deploy\nlogs release\nend\nback\ncat invoices.rs\nend\n99\n{cause}\n1 2 3\n");
+    let input = format!(
+        "deploy\nlogs release\nend\nback\nstatus\ncat invoices.rs\nend\n99\n{cause}\n1 2 3\n"
+    );
     let expected = ["app-1: my release", "Today's release is live", "your evidence doesn't show"];
     shift.play(&input, &expected);
     check(&shift.lab, "replay shift", 0, &["app-1: my release", "✗ diagnosed"]);

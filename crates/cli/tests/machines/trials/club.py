@@ -114,6 +114,23 @@ def pay_out():
                 sql("update payouts set is_paid = 1 where name = ?", name)
 
 
+def post_statement(_, name):
+    with database() as sql:
+        sql("insert or ignore into statements values (?, 'queued')", name)
+
+
+def print_statements():
+    """Nobody picks up a job again that was running during a crash."""
+    unfinished = "status <> 'done'" if FIXED else "status = 'queued'"
+    while True:
+        time.sleep(1)
+        with suppress(OSError, sqlite3.Error), database() as sql:
+            for name in sql(f"select name from statements where {unfinished}"):
+                sql("update statements set status = 'running' where name = ?", name)
+                call(os.environ["BANK"] + "/statements", name, to=name)
+                sql("update statements set status = 'done' where name = ?", name)
+
+
 @contextmanager
 def worker():
     if not WORKERS.acquire(timeout=float(os.environ.get("POOL_TIMEOUT", "1e6"))):
@@ -164,4 +181,5 @@ def post_sync(_):
 
 
 threading.Thread(target=pay_out, daemon=True).start()
+threading.Thread(target=print_statements, daemon=True).start()
 serve(globals())

@@ -7,6 +7,7 @@ create table messages (key text unique, text text);
 create table guests (name text primary key);
 create table invites (name text primary key, status text);
 create table payouts (name text primary key, is_paid int);
+create table statements (name text primary key, status text);
 
 insert into courses values (500);
 insert into students values ('ann'), ('bob'), ('cy'), ('dee'), ('eve');

@@ -56,7 +56,11 @@ fn shift_row(lab: &Lab, index: usize) -> String {
     let Some(shift) = route::shift(lab, index) else {
         return columns("...", "shift", NAME_WIDTH, minutes, "Go on call for a live outage");
     };
-    let title = if shift.is_ended() { "Go on call for a live outage" } else { "Paused" };
+    let title = if shift.is_ended() {
+        "Go on call for a live outage"
+    } else {
+        "Resume it: splitbrain watch shift"
+    };
     columns(&shift.stars(), &format!("shift {}", shift.seed), NAME_WIDTH, minutes, title)
 }
 

@@ -36,6 +36,8 @@ pub(crate) enum Action {
     HoldOne,
     HoldAll,
     Cut,
+    /// Like `Cut`, but the trial goes on to kill the caller.
+    Crash,
 }
 
 impl Holds {
@@ -59,15 +61,18 @@ impl Holds {
         }
         let Some(action) = self.catch(call, from.1) else { return };
         self.held.push((id, to));
-        if action == Action::Cut {
-            let event =
-                if from.1 == Side::Caller { TrialEvent::Cut } else { TrialEvent::LostResponse };
-            world.record.log(call.from, EntryKind::Trial(event));
-            world.drop_last(to);
-            world.network.sever(world.now(), &world.hosts, to.0, 0);
-        } else {
-            world.network.held.insert(to);
-        }
+        let event = match (action, from.1) {
+            (Action::HoldOne | Action::HoldAll, _) => {
+                world.network.held.insert(to);
+                return;
+            }
+            (Action::Cut, Side::Caller) => TrialEvent::Cut,
+            (Action::Cut, Side::Callee) => TrialEvent::LostResponse,
+            (Action::Crash, _) => TrialEvent::Crash,
+        };
+        world.record.log(call.from, EntryKind::Trial(event));
+        world.drop_last(to);
+        world.network.sever(world.now(), &world.hosts, to.0, 0);
     }
 
     pub(crate) fn on_file_operation(&mut self, world: &mut World<'_>, id: CallId) {

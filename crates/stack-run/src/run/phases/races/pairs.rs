@@ -17,6 +17,7 @@ use crate::races::cuts::cuts;
 use crate::races::explain::{conflict, stands_alone};
 use crate::races::facts::{Fact, FactKind, shape};
 use crate::races::gaps::Gap;
+use crate::races::retries::RESUME_MIN;
 use crate::races::sharing::shares_data;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::run::coordinator::Experiment;
@@ -411,7 +412,9 @@ impl PairTest {
         let Driver { steps, totals, .. } = driver;
         let name = &steps[self.pair.steps[A]].name;
         totals.notes.extend(self.references.warning(trial, name));
-        if trial.cut.is_some() && trial.held.is_some() && trial.has_succeeded(A) {
+        if trial.waited > 0 {
+            totals.gaps.note(Gap::Resume, name, trial.waited >= RESUME_MIN);
+        } else if trial.cut.is_some() && trial.held.is_some() && trial.has_succeeded(A) {
             let is_page = trial.replies[A].as_ref().is_some_and(|reply| reply.is_page);
             totals.gaps.note(Gap::ReadBack, name, !is_page && !trial.reads.is_empty());
         }

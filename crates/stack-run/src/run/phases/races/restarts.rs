@@ -17,9 +17,13 @@ impl Driver<'_, '_> {
     pub(super) fn restart_services(&mut self) -> Result<(), Halt> {
         let programs = self.run.system.programs.iter_enumerated();
         let services = Vec::from_iter(programs.filter(|(_, it)| it.is_service()).map(|(id, _)| id));
-        self.stop(&services);
         self.is_broken = false;
-        self.start_again(&services)
+        self.restart(&services)
+    }
+
+    pub(super) fn restart(&mut self, programs: &[ProgramId]) -> Result<(), Halt> {
+        self.stop(programs);
+        self.start_again(programs)
     }
 
     /// Puts back the rows, keys and files from the setup.

@@ -8,8 +8,7 @@ use splitbrain_stack_model::time::{MS, SECOND};
 use super::{OVER_A_SECOND, TrialRun};
 use crate::races::points::{Cut, Moment, Point};
 use crate::races::trial::{A, B, Schedule};
-use crate::record::Call;
-use crate::record::{CallKind, EntryKind, TrialEvent};
+use crate::record::{Call, CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
 use crate::run::coordinator::Run;
 use crate::run::phases::races::activity::{BRIEF, LONG_WAIT, service_calls};
@@ -20,6 +19,9 @@ use crate::run::world::Impairment;
 /// A hold has to stay far below a service's timeouts. Only a slow worker needs the longer one.
 const HOLD_MAX: u64 = 200 * MS;
 const WORKER_HOLD_MAX: u64 = 6 * SECOND;
+/// How long a trial waits for a job to be resumed after a crash, and for how many polls.
+const RESUME_MAX: u64 = 600 * SECOND;
+const RESUME_CALLS_MAX: usize = 3_000;
 
 fn has_response(run: &Run<'_>, id: Option<ConnectionId>) -> bool {
     id.is_none_or(|it| run.world.requests.get(it).response.is_some())
@@ -75,6 +77,10 @@ impl TrialRun<'_, '_, '_> {
                 self.driver.send_steps(&mut self.users[A], |at, _| at > own && at - own >= split)
             }
             Schedule::Cut(ref point) => self.cut(point),
+            Schedule::Fail(ref cut) if cut.moment == Moment::Crash => {
+                self.trial.cut = Some(Cut::clone(cut));
+                self.crash(&cut.point)
+            }
             Schedule::Fail(ref cut) => {
                 self.trial.cut = Some(Cut::clone(cut));
                 self.cut(&cut.point)?;
@@ -216,6 +222,32 @@ impl TrialRun<'_, '_, '_> {
             }
         }
         Ok(())
+    }
+
+    /// Restarts the worker at this call, and waits for it to make the call again.
+    fn crash(&mut self, point: &Point) -> Result<(), Halt> {
+        let id = self.start_until_caught(A, point, Action::Crash)?;
+        let first = self.driver.run.world.record.calls.len();
+        self.release();
+        if self.trial.held.is_none() {
+            return self.finish(A, id);
+        }
+        self.driver.restart(&[point.kind.from])?;
+        self.finish(A, id)?;
+
+        let run = &mut *self.driver.run;
+        let restarted = run.world.now();
+        let is_resumed =
+            |run: &Run<'_>| service_calls(run, first).any(|(_, call)| call.kind == point.kind);
+        while !is_resumed(run) {
+            let waited = run.world.now() - restarted;
+            if waited >= RESUME_MAX || run.world.record.calls.len() > first + RESUME_CALLS_MAX {
+                self.trial.waited = waited;
+                return Ok(());
+            }
+            run.advance(5 * SECOND)?;
+        }
+        self.driver.activity.settle(self.driver.run, LONG_WAIT)
     }
 
     fn start_until_caught(
