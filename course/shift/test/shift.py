@@ -67,7 +67,10 @@ def make_plan() -> Plan:
     if plan.is_varied and not plan.drill:
         add_prices(plan, causes)
     # Only the Rust shop checks VAT numbers.
-    if os.environ["SHOP"] == "Rust" and not plan.drill and Cause.BLOCKED_RUNTIME not in causes:
+    has_quick_vat = os.environ["SHOP"] == "Rust" and Cause.BLOCKED_RUNTIME not in causes
+    if plan.is_varied and plan.drill == 1:
+        plan.at(1.2, lambda: plan.check_features(has_quick_vat))
+    if has_quick_vat and not plan.drill:
         for second in range(3, plan.seconds, 2):
             plan.add_business_visitor(second + 0.3)
     return plan

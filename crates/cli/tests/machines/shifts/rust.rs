@@ -72,7 +72,7 @@ impl Shift {
             let name = names.find(|name| runbook.contains(&format!("`{name}`"))).unwrap();
             script = script.replace(old, name);
         }
-        script
+        script + "skip\n"
     }
 }
 
@@ -105,7 +105,7 @@ fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
         let text = shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
         assert!(!text.contains("ERROR") && !text.contains("error: "), "{text}");
         shift.reset();
-        let harmful = commands(&shift.sheet, "What makes it worse") + "end\n";
+        let harmful = commands(&shift.sheet, "What makes it worse") + "end\nskip\n";
         shift.play(&harmful, &["✗ mitigated", "made the outage worse"]);
         shift.reset();
         shift.play("", &[]);
@@ -174,7 +174,9 @@ fn a_lab_keeps_to_javascript_and_skips_the_shifts_that_need_rust() {
     check(lab, "watch shift --language javascript", 0, &["Shift 1000001"]);
     let sheet = check(lab, "hint shift --seed 1000001 --answers", 0, &["issueInvoice"]);
     assert!(sheet.contains("Rubric"), "{sheet}");
-    play(lab, FIRST_SEED, "curl -s app:8080/offers/lamp\nend\n", &["4900", "✗ diagnosed"]);
+    let text = play(lab, FIRST_SEED, "curl -s app:8080/offers/lamp\nend\n", &["4900", "cause>"]);
+    assert!(!text.contains("is over"), "{text}");
+    play(lab, FIRST_SEED, "end\nskip\n", &["✗ diagnosed"]);
     check(lab, "watch shift", 0, &["Shift 1000003"]);
     assert!(lab.join("shifts/1000003/server.js").exists());
 }

@@ -52,9 +52,10 @@ pub(super) struct Portfolio<'a> {
 }
 
 impl<'a> Portfolio<'a> {
-    /// It names only what the finished stages have built.
+    /// It names only what the finished stages have built, if the learner wrote some of it.
     pub(super) fn title(&self) -> &'static str {
-        self.result().unwrap_or("Distributed systems, built and broken")
+        let has_own_part = self.implemented().iter().any(|part| part.is_own);
+        self.result().filter(|_| has_own_part).unwrap_or("Distributed systems, built and broken")
     }
 
     pub(super) fn title_of_store(&self) -> &'static str {
@@ -154,7 +155,7 @@ impl<'a> Portfolio<'a> {
         let implemented = self.implemented();
         let table = mechanisms::table(&implemented, &self.store);
         if !implemented.iter().any(|it| it.is_own) {
-            return ("Features", table);
+            return ("The course's store", table);
         }
         let has_interface = project().stages.iter().any(|stage| self.lab.has_interface(stage));
         let given = if has_interface { "types, surrounding code" } else { "API, starter code" };

@@ -56,6 +56,9 @@ pub(super) fn grade(scenario: &Scenario, diagnosis: Option<&Diagnosis>, audit: &
     if let Some(missed) = actual.iter().find(|summary| !diagnosis.causes.contains(summary)) {
         return Grade::new(false, format!("you missed a second cause: {missed}"));
     }
+    if diagnosis.evidence.is_empty() {
+        return Grade::new(false, "you named the cause, but chose no evidence".into());
+    }
     if let Err(why) = audit.totals() {
         return Grade::inconclusive(&why);
     }

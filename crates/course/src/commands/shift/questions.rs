@@ -84,8 +84,6 @@ fn choose(
     loop {
         let line = match input.read(prompt)? {
             Line::Text(line) => line,
-            // A script that ends with 'end' gives no diagnosis.
-            Line::Closed if !input.is_terminal() => return Ok(Answer::Skipped),
             Line::Closed | Line::Cancelled => return Ok(Answer::Back),
         };
         match line.trim() {

@@ -80,7 +80,8 @@ fn interpret(status: Option<i32>, report: &Value, errors: &str) -> SearchResult 
         (Some(0), Some([])) => {
             let races = report["races"].as_array().into_iter().flatten();
             let races = races.filter_map(|race| text(&race["message"]));
-            let races = races.map(|it| format!("Found a race that this medal allows: {it}"));
+            let races = races
+                .map(|it| format!("Another race, which this medal doesn't ask you to fix: {it}"));
             // The learner can't follow the advice on settings that comes after the semicolon.
             let suspects = lines("not_tested").filter(|gap| gap.starts_with("a possible race"));
             let gaps = suspects
@@ -120,7 +121,7 @@ mod tests {
             ],
         });
         let notes = [
-            "Found a race that this medal allows: rows differ",
+            "Another race, which this medal doesn't ask you to fix: rows differ",
             "The search saw a possible race in POST /orders",
         ];
         assert_eq!(interpret(Some(0), &report, ""), Passed(notes.map(String::from).into()));

@@ -13,7 +13,7 @@ const BASELINE_LABEL: &str = "if nobody acts";
 const OWN_COLOR: &str = "blue";
 const BASELINE_COLOR: &str = "bad";
 
-const WIDTH: f64 = 520.0;
+const WIDTH: f64 = 536.0;
 const LEFT: f64 = 44.0;
 const RIGHT: f64 = 392.0;
 const TOP: f64 = 66.0;
@@ -57,8 +57,8 @@ pub(super) fn over_time(own: Harm<'_>, baseline: Harm<'_>, actions_ms: &[u64]) -
     sheet.lines(Layer::Front, &axes.segments(own), Paint::line(OWN_COLOR, 3.0));
 
     let [own_y, baseline_y] = spread(axes.y(own.total), axes.y(baseline.total));
-    draw_total(&mut sheet, [RIGHT + 8.0, own_y], own.total, OWN_LABEL, OWN_COLOR);
-    let position = [RIGHT + 8.0, baseline_y];
+    draw_total(&mut sheet, [RIGHT + 18.0, own_y], own.total, OWN_LABEL, OWN_COLOR);
+    let position = [RIGHT + 18.0, baseline_y];
     draw_total(&mut sheet, position, baseline.total, BASELINE_LABEL, BASELINE_COLOR);
     let legend = match actions_ms {
         [] => "Simulated seconds",
