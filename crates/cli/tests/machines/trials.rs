@@ -58,7 +58,7 @@ fn a_lost_response_or_a_failed_job_must_not_move_money_twice() {
         ["POST /dues", "RACE-RETRY", "repeated side effect"],
         ["POST /payout", "RACE-RETRY", "repeated side effect"],
     ];
-    let here = club("money", BANK, requests);
+    let here = club("money", &format!("env.JOB = 'pay_out'{BANK}"), requests);
     let messages = check_broken_and_fixed(&here, &races);
     assert!(messages.contains("the card is charged twice when POST /dues loses"), "{messages}");
     assert!(messages.contains("the money is sent twice when the background work"), "{messages}");
@@ -81,7 +81,8 @@ fn an_ignored_key_and_a_swallowed_error_are_reported_but_a_recorded_failure_is_n
 
 #[test]
 fn a_job_must_be_finished_after_its_worker_crashes() {
-    let here = club("stuck", BANK, r#"{ post = "{app}/statement", json.name = "{unique}" }"#);
+    let request = r#"{ post = "{app}/statement", json.name = "{unique}" }"#;
+    let here = club("stuck", &format!("env.JOB = 'print_statements'{BANK}"), request);
     let races = [["POST /statement", "RACE-SUCCESS", "stuck job"]];
     let messages = check_broken_and_fixed(&here, &races);
     assert!(messages.contains("10 minutes after the restart"), "{messages}");

@@ -180,6 +180,6 @@ def post_sync(_):
     return 503, {}
 
 
-threading.Thread(target=pay_out, daemon=True).start()
-threading.Thread(target=print_statements, daemon=True).start()
+if job := os.environ.get("JOB"):
+    threading.Thread(target=globals()[job], daemon=True).start()
 serve(globals())
