@@ -175,7 +175,8 @@ fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
     let (status, text) = told(&mut verify);
     assert!(status == 2 && text.contains("? shift 6") && text.contains("nodejs"), "{text}");
     check(lab, "verify --real clone", 0, &["✓ shift 6", "mitigated", "harmed here"]);
-    write(lab, "clone/report.html", &page.replace("action&quot;: ", "action&quot;: 9"));
+    let baseline = "harmed_without_action&quot;: ";
+    write(lab, "clone/report.html", &page.replace(baseline, &format!("{baseline}9")));
     check(lab, "verify --real clone", 1, &["the harm differs"]);
     sh(lab, "echo // >> clone/shifts/6/server.js");
     check(lab, "verify clone", 1, &["its files were changed"]);

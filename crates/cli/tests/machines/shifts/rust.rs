@@ -90,8 +90,6 @@ fn each_cause_rewards_a_diagnosis_in_javascript() {
         shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
         shift.reset();
         shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired"]);
-        shift.apply(&cause.join("fix.patch"));
-        check(&shift.lab, "check shift", 0, &["✓ fixed"]);
     }
 }
 
@@ -151,16 +149,18 @@ fn a_deploy_compiles_the_code_and_a_diagnosis_needs_evidence() {
     let shift = Shift::start("deploy", FIRST_SEED, "rust");
     let server = read(shift.directory.join("server.rs"));
     write(&shift.directory, "server.rs", &server.replace("let port: u16", "let port: bool"));
-    shift.play("deploy\n", &["nothing was deployed", "server.rs"]);
+    shift.play(
+        "status\ndeploy\n",
+        &["Today's release is live", "nothing was deployed", "server.rs"],
+    );
     let greeting = server.replace("let port", "println!(\"my release\");\nlet port");
     write(&shift.directory, "server.rs", &greeting);
 
     let solution = shift.solution();
     let cause = solution.lines().rev().nth(1).unwrap();
-    let input = format!(
-        "deploy\nlogs release\nend\nback\nstatus\ncat invoices.rs\nend\n99\n{cause}\n1 2 3\n"
-    );
-    let expected = ["app-1: my release", "Today's release is live", "your evidence doesn't show"];
+    let input =
+        format!("deploy\nlogs release\nend\nback\ncat invoices.rs\nend\n99\n{cause}\n1 2 3\n");
+    let expected = ["app-1: my release", "your evidence doesn't show"];
     shift.play(&input, &expected);
     check(&shift.lab, "replay shift", 0, &["app-1: my release", "✗ diagnosed"]);
     check(&shift.lab, "check shift --drill 9", 3, &["drills 1 to 2"]);

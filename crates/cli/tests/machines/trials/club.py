@@ -110,7 +110,8 @@ def pay_out():
         time.sleep(5)
         with suppress(OSError, sqlite3.Error), database() as sql:
             for name in sql("select name from payouts where not is_paid"):
-                call(os.environ["BANK"] + "/transfers", name if FIXED else None, to=name)
+                key = f"payout-{name}" if FIXED else None
+                call(os.environ["BANK"] + "/transfers", key, to=name)
                 sql("update payouts set is_paid = 1 where name = ?", name)
 
 
