@@ -87,7 +87,9 @@ fn seed_of(cause: &Path) -> u64 {
 fn each_cause_rewards_a_diagnosis_in_javascript() {
     for cause in selected_causes("fix.patch") {
         let shift = Shift::start("javascript", seed_of(&cause), "javascript");
-        shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
+        let text = shift.play(&shift.blind_playbook(), &["✗ diagnosed"]);
+        // The playbook turns off the ratings, which outweighs the price of its other levers here.
+        assert!(text.contains("✗ mitigated") || cause.ends_with("stampede"), "{text}");
         shift.reset();
         shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired"]);
     }

@@ -108,7 +108,8 @@ fn only_a_related_failure_excuses_a_request_that_should_have_been_rejected() {
         clients.list.retries = 0
         clients.list.requests = [{ post = '{app}/write' }, { get = '{app}/secret', expect = 403 }]
     ";
-    let options = &injecting("at=0.5 for=1 crash log,bans");
+    // The first request that the crash affects is a write.
+    let options = &injecting("at=0.52 for=1 crash log,bans");
     check(test(file, options, &|| gate("POST /views", false)), 0, "passed");
     check(test(file, options, &|| gate("POST /views", true)), 1, "expected 403");
     check(test(file, options, &|| gate("POST /bans", true)), 0, "passed");
@@ -117,7 +118,7 @@ fn only_a_related_failure_excuses_a_request_that_should_have_been_rejected() {
 #[test]
 fn a_fault_that_no_program_runs_into_is_inconclusive() {
     let file = "
-        machines = { log = 'x', bans = 'x', app = 'x {log} {bans}' }
+        machines = { log = 'x', bans = 'x', app = 'x {log} {bans} {data}' }
         clients.list.requests = [{ post = '{app}/write', once = true }, { get = '{app}/secret', expect = 403 }]
     ";
     let test = |fault| test(file, &injecting(fault), &|| gate("POST /views", false));
