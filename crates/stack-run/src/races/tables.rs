@@ -66,7 +66,7 @@ pub(crate) fn session_settings(dialect: Dialect) -> &'static str {
     }
 }
 
-/// Parses the output of [`schema_query`].
+/// Parses the output of `schema_query`.
 pub fn parse(system: &System, database: ProgramId, dialect: Dialect, printed: &str) -> Vec<Table> {
     type Line = (String, String, String, String, String, u8, u8);
     let mut tables = BTreeMap::new();

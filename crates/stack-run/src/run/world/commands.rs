@@ -15,7 +15,7 @@ pub enum CommandEvent {
         bytes: Vec<u8>,
         is_error: bool,
     },
-    /// It is blocked until [`World::send_input`] is called.
+    /// It is blocked until `World::send_input` is called.
     AwaitsInput,
     Exited(u8),
 }
