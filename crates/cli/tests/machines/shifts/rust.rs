@@ -48,9 +48,11 @@ impl Shift {
     fn solution(&self) -> String {
         let looks = commands(&self.sheet, "How to find it");
         let evidence = (1..=looks.lines().count()).map(|number| format!("{number} "));
-        let (_, choices) = self.sheet.split_once("What to choose at the end\n").unwrap();
+        let (_, choices) =
+            self.sheet.split_once("What to choose at the end\n").expect("it has this heading");
         let choices = choices.lines().take_while(|line| !line.is_empty());
-        let numbers = choices.map(|line| format!("{} ", line.split('.').next().unwrap()));
+        let numbers =
+            choices.map(|line| format!("{} ", line.split('.').next().expect("it has a number")));
         format!(
             "{looks}{}{}end\n{}\n{}\n",
             commands(&self.sheet, "How to stop"),
@@ -69,7 +71,9 @@ impl Shift {
             let assignment = format!("{old} = \"");
             let others = variations.split(&assignment).skip(1);
             let mut names = others.filter_map(|rest| rest.split('"').next()).chain([old]);
-            let name = names.find(|name| runbook.contains(&format!("`{name}`"))).unwrap();
+            let name = names
+                .find(|name| runbook.contains(&format!("`{name}`")))
+                .expect("the runbook has one");
             script = script.replace(old, name);
         }
         script + "skip\n"
@@ -80,7 +84,9 @@ impl Shift {
 fn seed_of(cause: &Path) -> u64 {
     let manifest = read(cause.join("cause.toml"));
     let mut seeds = FIRST_SEED..FIRST_PAIR;
-    seeds.find(|seed| manifest.contains(title(&answer_sheet(*seed, "rust")))).unwrap()
+    seeds
+        .find(|seed| manifest.contains(title(&answer_sheet(*seed, "rust"))))
+        .expect("a seed has it")
 }
 
 #[test]
