@@ -69,6 +69,12 @@ pub struct Behavior {
     pub lengthens_brief_sleeps: bool,
     /// The setup gets other random numbers than any run.
     pub seeds_setup_separately: bool,
+    /// The CPUs, kernel, limits, inode numbers and directory order are the same on every computer.
+    pub hides_host: bool,
+    /// Real-time signals are delivered instead of dropped.
+    pub has_real_time_signals: bool,
+    /// Each thread has user IDs of its own. Only the launcher of a container sets this.
+    pub pretends_users: bool,
 }
 
 impl Behavior {
@@ -105,6 +111,9 @@ impl Behavior {
             lets_splice_fall_back: revision >= 4,
             lengthens_brief_sleeps: revision >= 5,
             seeds_setup_separately: revision >= 5,
+            hides_host: revision >= 5,
+            has_real_time_signals: revision >= 5,
+            pretends_users: false,
         }
     }
 }

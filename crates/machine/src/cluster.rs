@@ -216,6 +216,8 @@ impl<W: Workload> Machines<W> {
             )),
             Effect::TimeSlice { .. }
             | Effect::Listens(_)
+            | Effect::Ready
+            | Effect::Unhealthy(_)
             | Effect::NotTested(..)
             | Effect::ThreadIo { .. }
             | Effect::OutOfSpace

@@ -20,6 +20,7 @@
 
 mod behavior;
 mod cluster;
+pub mod container;
 pub mod folders;
 pub mod hooks;
 pub mod inputs;

@@ -19,6 +19,7 @@ mod launcher;
 mod namespaces;
 mod net;
 mod probes;
+mod readiness;
 mod scheduler;
 mod stdio;
 mod syscall;
@@ -26,26 +27,30 @@ mod time_slices;
 mod timers;
 mod tracee;
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, BufReader, Write};
 use std::os::fd::AsFd;
 use std::path::Path;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, anyhow, bail};
+use nix::sys::signal::Signal;
 use splitbrain_core::{DiskLoss, Rng};
 
+use crate::container::Process;
 use crate::stage;
 use crate::wire::{self, Effect, Input, Order, Program, Report, Setup, What};
 pub use affinity::Core;
 use channel::Channel;
 use clock::Suspension;
 use kernel::Kernel;
+use readiness::{Phase, Startup};
 use scheduler::Scheduler;
 use stdio::Stdio;
 use syscall::Log;
 use timers::Timers;
+use tracee::Tid;
 
 struct Supervisor {
     setup: Setup,
@@ -128,16 +133,12 @@ impl Supervisor {
             What::Unsuspend(now) => self.suspension.end(now),
             What::SetDiskFull(is_full) => self.kernel.disk.is_full = is_full,
             What::Install(program) => self.program = Some(program),
-            What::Save(directory) => {
-                fs::copy(Path::new(wire::DISK), &self.kernel.overlays.host_path(&directory))?;
-            }
+            What::Save(directory) => self.kernel.save_disk(&directory)?,
             What::SaveBytecode => {
-                if let Kernel { bytecode: Some(bytecode), overlays, metadata, .. } = &self.kernel {
-                    bytecode.save(overlays, metadata).context("failed to save Python bytecode")?;
-                }
+                self.kernel.save_bytecode().context("failed to save Python bytecode")?;
             }
             What::SaveLayer(directory) => {
-                self.kernel.overlays.save(&directory).context("failed to save private files")?;
+                self.kernel.save_layer(&directory).context("failed to save private files")?;
             }
         }
         if let Some(watcher) = &mut self.kernel.threads.file_watcher {
@@ -170,7 +171,7 @@ impl Supervisor {
                 kernel.stdio.is_input_complete = true;
                 kernel.stdio.write(&[]);
             }
-            Input::Stop => kernel.threads.terminate_all()?,
+            Input::Stop => self.stop()?,
             Input::FinishFileOperation { thread, fails } => {
                 self.scheduler.file_gate.release(thread, fails);
             }
@@ -179,8 +180,64 @@ impl Supervisor {
         if self.suspension.is_active() {
             return Ok(None);
         }
-        let wake = self.scheduler.run(&mut self.kernel, now)?;
-        Ok(wake.map(|time| self.suspension.simulator_time(time)))
+        let mut wake = self.scheduler.run(&mut self.kernel, now)?;
+        while self.continue_startup()? {
+            wake = self.scheduler.run(&mut self.kernel, now)?;
+        }
+        let deadline = self.kernel.startup.as_ref().and_then(Startup::deadline);
+        Ok(wake.into_iter().chain(deadline).min().map(|time| self.suspension.simulator_time(time)))
+    }
+
+    /// Takes the next step towards a container's readiness. Returns whether threads must run.
+    fn continue_startup(&mut self) -> Result<bool> {
+        let Some(mut startup) = self.kernel.startup.take() else { return Ok(false) };
+        let now = self.kernel.clock.now;
+        let is_due = startup.deadline().is_some_and(|deadline| deadline <= now);
+        let is_ready = match (&mut startup.phase, &startup.readiness.health_check) {
+            (Phase::Checking { process, output, until }, _) => {
+                let has_succeeded = self.kernel.threads.take_helper_result();
+                if has_succeeded == Some(false) {
+                    self.kernel.effects.push(Effect::Unhealthy(output.error_output()?));
+                    startup.pause(now);
+                } else if has_succeeded.is_none() && is_due {
+                    *until = None;
+                    self.kernel.threads.signal(*process, Signal::SIGKILL)?;
+                }
+                has_succeeded == Some(true)
+            }
+            (_, Some(check)) if is_due => {
+                let program = self.program.as_ref().context("a container has a program")?;
+                let mut command = self.container_command(program, &check.command)?;
+                let mut output = Stdio::connect(&mut command)?;
+                output.is_input_complete = true;
+                output.write(&[]);
+                command.stdout(std::process::Stdio::null());
+                let process = self.spawn(command, &output)?;
+                self.kernel.threads.helper = Some((process, None));
+                startup.phase =
+                    Phase::Checking { process, output, until: Some(now + check.timeout) };
+                false
+            }
+            _ => is_due,
+        };
+        if is_ready {
+            self.kernel.effects.push(Effect::Ready);
+        } else {
+            self.kernel.startup = Some(startup);
+        }
+        Ok(is_due && !is_ready)
+    }
+
+    fn stop(&mut self) -> Result<()> {
+        self.kernel.startup = None;
+        let container = self.program.as_ref().and_then(|program| program.container.as_ref());
+        let threads = &mut self.kernel.threads;
+        Ok(match container {
+            Some(Process { stop_signal, .. }) => {
+                threads.signal(threads.main_process, stop_signal.parse().unwrap_or(Signal::SIGTERM))
+            }
+            None => threads.terminate_all(),
+        }?)
     }
 
     fn list_waiting(&mut self, now: u64, wall: u64) -> Result<Report> {
@@ -196,18 +253,42 @@ impl Supervisor {
     }
 
     fn boot(&mut self, seed: u64, stdin: &[u8]) -> Result<()> {
-        let kernel = &mut self.kernel;
-        kernel.entropy = Rng::new(seed);
-        self.scheduler.boot(seed, kernel.clock.now);
-        let mut command = launcher::command(&self.setup, self.program.as_ref());
-        kernel.stdio = Stdio::connect(&mut command)?;
-        let pid = command.spawn().context("failed to launch the program")?.id();
-        if !kernel.threads.attach(pid.cast_signed())? {
-            bail!("failed to start the program under ptrace: {}", kernel.stdio.error_output()?);
-        }
-        kernel.stdio.is_input_complete = self.program.as_ref().is_some_and(|it| !it.is_interactive);
-        kernel.stdio.write(stdin);
+        let now = self.kernel.clock.now;
+        self.kernel.entropy = Rng::new(seed);
+        self.scheduler.boot(seed, now);
+        let container = self.program.as_ref().and_then(|program| program.container.as_ref());
+        self.kernel.enter(container.map(|process| process.root))?;
+        let readiness = container.and_then(|process| process.readiness.clone());
+        self.kernel.startup = readiness.map(|readiness| Startup::new(readiness, now));
+        let mut command = match &self.program {
+            Some(program) if container.is_some() => {
+                self.container_command(program, &program.command)?
+            }
+            program => launcher::command(&self.setup, program.as_ref()),
+        };
+        let mut stdio = Stdio::connect(&mut command)?;
+        self.kernel.threads.main_process = self.spawn(command, &stdio)?;
+        stdio.is_input_complete = self.program.as_ref().is_some_and(|it| !it.is_interactive);
+        stdio.write(stdin);
+        self.kernel.stdio = stdio;
         Ok(())
+    }
+
+    fn container_command(&self, program: &Program, words: &[impl AsRef<OsStr>]) -> Result<Command> {
+        let process = program.container.as_ref().context("the program has no container")?;
+        let root = self.kernel.roots.mount_point(process.root);
+        Ok(launcher::container_command(&self.setup, root, program, words))
+    }
+
+    /// Starts a launcher, and waits until it is traced.
+    fn spawn(&mut self, mut command: Command, stdio: &Stdio) -> Result<Tid> {
+        let child = self.kernel.roots.on_host(|| command.spawn())?;
+        let pid = child.context("failed to launch the program")?.id().cast_signed();
+        let container = self.program.as_ref().and_then(|program| program.container.as_ref());
+        if !self.kernel.threads.attach(pid, container.map(|process| process.user.into()))? {
+            bail!("failed to start the program under ptrace: {}", stdio.error_output()?);
+        }
+        Ok(pid)
     }
 
     /// Kills all processes. Returns the number of lost writes.
@@ -215,6 +296,8 @@ impl Supervisor {
         let kernel = &mut self.kernel;
         kernel.threads.kill_all()?;
         kernel.timers = Timers::default();
+        kernel.startup = None;
+        kernel.roots.clear_temporary_mounts()?;
         kernel.network.close_all(&mut kernel.effects)?;
         namespaces::clear_shared_memory()?;
         if loss != DiskLoss::KeepAll && kernel.behavior.clears_shared_directories {

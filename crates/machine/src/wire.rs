@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
+use crate::container::{Process, Root};
 use crate::hooks::{Hooks, Observation, StackFrame, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
 
@@ -74,6 +75,10 @@ pub struct Setup {
     pub watches_files: bool,
     /// If this is set, the machine reports [`Effect::Observed`].
     pub hooks: Option<Hooks>,
+    /// The containers that its programs may run in.
+    pub roots: Vec<Root>,
+    /// A directory with the contents of the volumes that the disk does not have yet.
+    pub volumes: Option<PathBuf>,
 }
 
 /// Replaces [`Setup::command`] for later boots.
@@ -85,6 +90,8 @@ pub struct Program {
     pub variables: Vec<(String, String)>,
     /// The working directory.
     pub folder: PathBuf,
+    /// Without this, it is one of the host's programs.
+    pub container: Option<Process>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -152,7 +159,7 @@ pub enum Input {
     },
     Stdin(#[serde(with = "serde_bytes")] Vec<u8>),
     CloseStdin,
-    /// Send SIGTERM to all processes.
+    /// Send SIGTERM to all processes, or its stop signal to the main process of a container.
     Stop,
     Segment {
         from: u16,
@@ -211,6 +218,10 @@ pub enum Effect {
     Observed(Observation),
     /// A program started listening on this port.
     Listens(u16),
+    /// A container has become ready.
+    Ready,
+    /// A container's health check has failed, with this output.
+    Unhealthy(String),
     /// This many changes were made to the disk.
     Writes(u32),
     /// A sync of this many changes has started.

@@ -98,6 +98,11 @@ structs! {
         st_rdev: u64, st_size: i64, st_blksize: BlockSize, st_blocks: i64,
         st_atime: Timespec, st_mtime: Timespec, st_ctime: Timespec,
     }
+    Statfs = statfs {
+        f_type: u64, f_bsize: u64, f_frsize: u64, f_blocks: u64, f_bfree: u64, f_bavail: u64,
+        f_files: u64, f_ffree: u64, f_fsid: u64,
+    }
+    Ucred = ucred { pid: i32, uid: u32, gid: u32 }
     Iovec = iovec { iov_base: u64, iov_len: u64 }
     Msghdr = msghdr {
         msg_name: u64, msg_namelen: u32, msg_iov: u64, msg_iovlen: u64, msg_controllen: u64,
@@ -124,6 +129,9 @@ structs! {
     }
     ElfSymbol = Elf64_Sym { st_name: u32, st_info: u8, st_shndx: u16, st_value: u64, st_size: u64 }
 }
+
+/// The six strings of a `utsname`.
+pub(super) type Utsname = [[u8; 65]; 6];
 
 /// The offset of the path in the address of a Unix socket.
 pub(super) const SUN_PATH: u64 = offset_of!(libc::sockaddr_un, sun_path) as u64;

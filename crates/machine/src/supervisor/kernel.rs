@@ -1,6 +1,8 @@
 //! The simulated part of a machine's kernel: the subsystems that syscall handlers work with.
 
 use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
 
 use anyhow::Result;
 use nix::sys::signal::Signal;
@@ -8,14 +10,15 @@ use splitbrain_core::Rng;
 
 use super::clock::Clock;
 use super::effects::Effects;
-use super::fs::{Bytecode, Disk, Metadata, Overlays, Trust};
+use super::fs::{self, Bytecode, Disk, Listings, Metadata, Overlays, Roots, Trust};
 use super::namespaces;
 use super::net::{Network, Pacing, Services};
+use super::readiness::Startup;
 use super::stdio::Stdio;
 use super::timers::{TimerId, Timers};
 use super::tracee::{FileWatcher, Native, State, Threads, procfs};
 use crate::behavior::Behavior;
-use crate::wire::Setup;
+use crate::wire::{DISK, Setup};
 
 pub(super) struct Kernel {
     pub(super) behavior: Behavior,
@@ -28,6 +31,9 @@ pub(super) struct Kernel {
     pub(super) pacing: Pacing,
     pub(super) disk: Disk,
     pub(super) overlays: Overlays,
+    pub(super) roots: Roots,
+    pub(super) listings: Listings,
+    pub(super) startup: Option<Startup>,
     pub(super) metadata: Metadata,
     pub(super) bytecode: Option<Bytecode>,
     pub(super) trust: Option<Trust>,
@@ -42,14 +48,18 @@ pub(super) struct Kernel {
 impl Kernel {
     pub(super) fn new(setup: &Setup) -> Result<Self> {
         let initial_files = setup.files.as_ref().map(std::path::absolute).transpose()?;
-        namespaces::set_limits()?;
+        let behavior = Behavior::of(setup.revision);
+        namespaces::set_limits(behavior)?;
         namespaces::mount_proc()?;
         namespaces::mount_filesystems(setup)?;
         namespaces::set_hostname(setup)?;
         let mut effects = Effects::default();
-        let overlays = Overlays::mount(setup, &mut effects)?;
-        let behavior = Behavior::of(setup.revision);
+        let mut overlays = Overlays::mount(setup, &mut effects)?;
         let watcher = setup.watches_files.then(|| file_watcher(setup, &overlays));
+        let bytecode = Bytecode::new(setup, &overlays)?;
+        let disk = Disk::new(initial_files, behavior)?;
+        let roots = Roots::mount(setup, &mut overlays)?;
+        overlays.apply_layers(setup)?;
         Ok(Self {
             behavior,
             clock: Clock::new(setup.date()),
@@ -57,21 +67,54 @@ impl Kernel {
             threads: Threads::new(
                 watcher.transpose()?,
                 setup.hooks.is_some().then(Native::default),
+                behavior,
             ),
             stdio: Stdio::default(),
             network: Network::new(setup)?,
             services: Services::new(setup.hosts()),
             pacing: Pacing::default(),
-            disk: Disk::new(initial_files, behavior)?,
+            disk,
+            roots,
+            listings: Listings::default(),
+            startup: None,
             metadata: Metadata::new(behavior, overlays.devices())?,
             overlays,
-            bytecode: setup.bytecode.clone().map(Bytecode::new),
+            bytecode,
             trust: setup.root_certificate.clone().map(Trust::install).transpose()?,
             timers: Timers::default(),
             effects,
             entropy: Rng::new(0),
             generation: 0,
         })
+    }
+
+    /// Prepares for programs in a container, or else for those of the host.
+    pub(super) fn enter(&mut self, container: Option<usize>) -> Result<()> {
+        let previous = self.roots.current().cloned();
+        self.roots.enter(container)?;
+        if self.roots.current() == previous.as_ref() {
+            return Ok(());
+        }
+        if let Some(watcher) = &mut self.threads.file_watcher {
+            watcher.enter(self.roots.current().map(|root| (root.clone(), self.roots.host_root())));
+        }
+        if let Some(trust) = &mut self.trust {
+            trust.forget_files();
+        }
+        Ok(self.bytecode.as_mut().map_or(Ok(()), Bytecode::forget_links)?)
+    }
+
+    pub(super) fn save_disk(&mut self, directory: &Path) -> io::Result<()> {
+        self.roots.on_host(|| fs::copy(Path::new(DISK), &self.overlays.host_path(directory)))?
+    }
+
+    pub(super) fn save_layer(&mut self, directory: &Path) -> io::Result<()> {
+        self.roots.on_host(|| self.overlays.save(directory))?
+    }
+
+    pub(super) fn save_bytecode(&self) -> io::Result<()> {
+        let Some(bytecode) = &self.bytecode else { return Ok(()) };
+        bytecode.save(&self.roots, &self.overlays, &self.metadata)
     }
 
     /// Collects what the programs have printed and sent.

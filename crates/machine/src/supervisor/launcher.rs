@@ -1,12 +1,14 @@
 //! The launcher: a process that puts itself under the supervisor, then executes the program.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 use nix::sys::personality::{self, Persona};
 use nix::sys::{ptrace, signal};
+use rustix::thread::{self, CapabilitySet};
 
 use super::fs::Trust;
 use super::{arch, namespaces, syscall};
@@ -14,16 +16,23 @@ use crate::behavior::Behavior;
 use crate::stage;
 use crate::wire::{DISK, Program, Setup};
 
+/// What root can do in a Docker container, as far as it matters with a single user. These only
+/// apply inside the program's own user namespace.
+const CAPABILITIES: [CapabilitySet; 6] = [
+    CapabilitySet::CHOWN,
+    CapabilitySet::DAC_OVERRIDE,
+    CapabilitySet::FOWNER,
+    CapabilitySet::SETGID,
+    CapabilitySet::SETUID,
+    CapabilitySet::SETPCAP,
+];
+/// Separates a container's variables from its command.
+const END_OF_VARIABLES: &str = "--";
+
 pub(super) fn command(setup: &Setup, program: Option<&Program>) -> Command {
-    let mut command = stage::next(stage::LAUNCH);
-    command.args([setup.revision.to_string(), setup.watches_files.to_string()]);
+    let mut command = launcher(setup, Path::new(""));
     command.args(program.map_or(&setup.command, |program| &program.command));
-    command.env("SPLITBRAIN_DISK", DISK);
-    // Otherwise a second run would find the bytecode that the first one cached.
-    command.env("PYTHONDONTWRITEBYTECODE", "1");
-    if setup.root_certificate.is_some() {
-        command.envs(Trust::variables());
-    }
+    command.envs(own_variables(setup));
     if let Some(Program { variables, folder, .. }) = program {
         command.envs(variables.iter().cloned()).current_dir(folder);
     } else if setup.is_server {
@@ -32,22 +41,80 @@ pub(super) fn command(setup: &Setup, program: Option<&Program>) -> Command {
     command
 }
 
+/// The variables are passed as arguments, so that the launcher's own loader ignores them.
+pub(super) fn container_command(
+    setup: &Setup,
+    root: &Path,
+    program: &Program,
+    words: &[impl AsRef<OsStr>],
+) -> Command {
+    let mut command = launcher(setup, root);
+    let given = program.variables.iter().map(|(name, value)| (&**name, &**value));
+    let variables = own_variables(setup).into_iter().chain(given);
+    command.arg(&program.folder).args(variables.map(|(name, value)| format!("{name}={value}")));
+    command.arg(END_OF_VARIABLES).args(words);
+    command
+}
+
+fn launcher(setup: &Setup, root: &Path) -> Command {
+    let mut command = stage::next(stage::LAUNCH);
+    command.args([setup.revision.to_string(), setup.watches_files.to_string()]).arg(root);
+    command
+}
+
+fn own_variables<'a>(setup: &Setup) -> Vec<(&'a str, &'a str)> {
+    // A second run must not find the bytecode that the first one has cached.
+    let mut variables = vec![("SPLITBRAIN_DISK", DISK), ("PYTHONDONTWRITEBYTECODE", "1")];
+    if setup.root_certificate.is_some() {
+        variables.extend(Trust::variables());
+    }
+    variables
+}
+
 /// Returns only on failure.
 pub(super) fn launch(args: &[OsString]) -> Result<()> {
-    let [revision, watches_files, program, args @ ..] = args else {
-        bail!("the machine has no command")
-    };
+    let [revision, watches_files, root, args @ ..] = args else { bail!("too few arguments") };
+    let mut behavior = Behavior::of(revision.to_string_lossy().parse()?);
+    behavior.pretends_users = !root.is_empty();
     close_inherited_descriptors()?;
     namespaces::enter_program()?;
+    let mut command = if root.is_empty() { program(args)? } else { enter_container(root, args)? };
     disable_aslr()?;
     wait_for_tracer()?;
     arch::trap_cycle_counter().context("failed to intercept reads of the CPU's cycle counter")?;
     if watches_files.to_string_lossy().parse()? {
         syscall::install_watch_filter()?;
     }
-    syscall::install_filter(Behavior::of(revision.to_string_lossy().parse()?))?;
-    let error = Command::new(program).args(args).exec();
-    Err(error).with_context(|| format!("failed to start {}", program.display()))
+    syscall::install_filter(behavior)?;
+    let error = command.exec();
+    Err(error).with_context(|| format!("failed to start {}", command.get_program().display()))
+}
+
+fn program(words: &[OsString]) -> Result<Command> {
+    let [program, args @ ..] = words else { bail!("the machine has no command") };
+    let mut command = Command::new(program);
+    command.args(args);
+    Ok(command)
+}
+
+fn enter_container(root: &OsStr, args: &[OsString]) -> Result<Command> {
+    let end = args.iter().position(|argument| argument == END_OF_VARIABLES).unwrap_or(0);
+    let ([directory, variables @ ..], [_, words @ ..]) = args.split_at(end) else {
+        bail!("too few arguments")
+    };
+    rustix::process::chroot(root).context("chroot")?;
+    std::fs::create_dir_all(directory)
+        .and_then(|()| std::env::set_current_dir(directory))
+        .with_context(|| format!("failed to enter {}", directory.display()))?;
+    let mut sets = thread::capabilities(None).context("capget")?;
+    sets.inheritable = CAPABILITIES.into_iter().collect();
+    thread::set_capabilities(None, sets).context("capset")?;
+    for capability in CAPABILITIES {
+        thread::configure_capability_in_ambient_set(capability, true).context("PR_CAP_AMBIENT")?;
+    }
+    let mut command = program(words)?;
+    command.env_clear().envs(variables.iter().filter_map(|it| it.to_str()?.split_once('=')));
+    Ok(command)
 }
 
 /// Descriptors that the user's shell left open would shift the numbers of all later ones.

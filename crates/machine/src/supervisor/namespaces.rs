@@ -13,6 +13,7 @@ use rustix::process::{self, Resource, Rlimit};
 
 use super::tracee::procfs;
 use crate::behavior::Behavior;
+use crate::container::Root;
 use crate::wire::{DISK, Setup};
 
 /// The mount point of the machine's own file system, which holds the disk.
@@ -21,6 +22,7 @@ pub(super) const SHARED_MEMORY: &str = "/dev/shm";
 /// The program's user and group. Some servers refuse to run as root.
 pub(super) const UID: u32 = 1000;
 const OPEN_FILES_MAX: u64 = 16_384;
+const STACK_BYTES: u64 = 8 << 20;
 
 pub(super) fn die_with_parent() -> Result<()> {
     process::set_parent_process_death_signal(Some(process::Signal::KILL))
@@ -54,7 +56,13 @@ pub(super) fn become_init() -> Result<()> {
     die_with_parent()
 }
 
-pub(super) fn set_limits() -> Result<()> {
+pub(super) fn set_limits(behavior: Behavior) -> Result<()> {
+    if behavior.hides_host {
+        process::umask(rustix::fs::Mode::from_raw_mode(0o022));
+        let maximum = process::getrlimit(Resource::Stack).maximum;
+        let current = Some(maximum.unwrap_or(u64::MAX).min(STACK_BYTES));
+        process::setrlimit(Resource::Stack, Rlimit { current, maximum }).context("setrlimit")?;
+    }
     let hard_limit = process::getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX);
     for (resource, limit) in
         [(Resource::Nofile, hard_limit.min(OPEN_FILES_MAX)), (Resource::Core, 0)]
@@ -87,15 +95,40 @@ pub(super) fn mount_filesystems(setup: &Setup) -> Result<()> {
         }
         bind(&procfs::fd_path(file), path)?;
     }
-    let hosts: String = setup.hosts().iter().map(|(name, ip)| format!("{ip} {name}\n")).collect();
-    let users = format!("root:x:0:0::/:/bin/sh\napp:x:{UID}:{UID}::{DISK}:/bin/sh\n");
-    override_file("/etc/hosts", &hosts)?;
-    if Behavior::of(setup.revision).has_name_server {
-        // These are Docker's settings. The host's search domains would change the queried names.
-        override_file("/etc/resolv.conf", "nameserver 127.0.0.11\noptions ndots:0\n")?;
+    if Behavior::of(setup.revision).hides_host && Path::new("/sys").is_dir() {
+        mount_sys()?;
     }
+    for (path, contents) in resolver_files(setup) {
+        override_file(path, &contents)?;
+    }
+    let users = format!("root:x:0:0::/:/bin/sh\napp:x:{UID}:{UID}::{DISK}:/bin/sh\n");
     override_file("/etc/passwd", &users)?;
     override_file("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n")
+}
+
+/// The paths and contents of the files that tell programs how to resolve hostnames.
+pub(super) fn resolver_files(setup: &Setup) -> Vec<(&'static str, String)> {
+    let hosts = setup.hosts().iter().map(|(name, ip)| format!("{ip} {name}\n")).collect();
+    let mut files = vec![("/etc/hosts", hosts)];
+    if Behavior::of(setup.revision).has_name_server {
+        // These are Docker's settings. The host's search domains would change the queried names.
+        files.push(("/etc/resolv.conf", "nameserver 127.0.0.11\noptions ndots:0\n".into()));
+    }
+    files
+}
+
+/// Replaces the host's devices and cgroups with two CPUs. Shared memory holds the files, because
+/// they then count as the machine's own.
+fn mount_sys() -> Result<()> {
+    let sys = Path::new(SHARED_MEMORY).join(".sys");
+    let cpus = sys.join("devices/system/cpu");
+    for directory in [cpus.join("cpu0"), cpus.join("cpu1"), sys.join("fs/cgroup")] {
+        fs::create_dir_all(directory)?;
+    }
+    for name in ["online", "possible", "present"] {
+        fs::write(cpus.join(name), "0-1\n")?;
+    }
+    bind(&sys, Path::new("/sys"))
 }
 
 pub(super) fn clear_shared_memory() -> io::Result<()> {
@@ -124,6 +157,7 @@ pub(super) fn referenced_in_tmp(setup: &Setup) -> Vec<PathBuf> {
     let mut strings: Vec<OsString> = std::env::vars_os().map(|(_, value)| value).collect();
     strings.extend(setup.command.iter().cloned().chain(setup.files.iter().map(OsString::from)));
     strings.extend(setup.paths.iter().cloned());
+    strings.extend(setup.roots.iter().flat_map(Root::host_paths).map(OsString::from));
     strings.extend(setup.private_dirs.iter().chain(&setup.layers).map(OsString::from));
     let resolved = strings.iter().map(Path::new).chain([Path::new(".")]).flat_map(fs::canonicalize);
     strings.extend(resolved.map(OsString::from).collect::<Vec<_>>());
@@ -161,7 +195,7 @@ pub(super) fn mount_new(kind: &str, target: &Path, options: &str) -> Result<()> 
         .with_context(|| format!("failed to mount {kind} on {}", target.display()))
 }
 
-fn bind(source: &Path, target: &Path) -> Result<()> {
+pub(super) fn bind(source: &Path, target: &Path) -> Result<()> {
     mount(Some(source), target, None::<&str>, MsFlags::MS_BIND | MsFlags::MS_REC, None::<&str>)
         .with_context(|| format!("failed to bind-mount {}", target.display()))
 }

@@ -35,7 +35,7 @@ pub(super) fn unshare() -> Result<()> {
 pub(super) fn supervise() -> Result<()> {
     let setup = Setup { names: vec!["preflight".into()], ..Setup::default() };
     namespaces::become_init()?;
-    namespaces::set_limits()?;
+    namespaces::set_limits(Behavior::of(REVISION))?;
     announce(Feature::MountProc)?;
     namespaces::mount_proc()?;
     announce(Feature::Mounts)?;

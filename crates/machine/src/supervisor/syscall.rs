@@ -14,6 +14,7 @@ mod files;
 mod filter;
 mod futex;
 mod handler;
+mod host;
 mod interfaces;
 mod log;
 mod mappings;
@@ -29,6 +30,7 @@ mod system;
 mod table;
 mod time;
 mod udp;
+mod users;
 mod write;
 
 use rustix::io::Errno;

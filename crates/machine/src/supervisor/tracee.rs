@@ -17,7 +17,7 @@ pub(super) use error::{Error, IfMapped};
 pub(super) use file_watcher::FileWatcher;
 pub(super) use memory::Memory;
 pub(super) use native::Native;
-pub(super) use thread::{Call, Freeze, Hook, JobChange, State, Thread};
+pub(super) use thread::{Call, Credentials, Freeze, Hook, Ids, JobChange, State, Thread};
 pub(super) use threads::{Observer, Stop, Threads};
 
 /// A thread ID in the machine's PID namespace. A process has the ID of its main thread.

@@ -24,7 +24,7 @@ pub(super) fn is_used_by(call: &Call) -> bool {
     let argument =
         |at: usize| call.memory.path(call.args[at]).ok().filter(|it| it != Path::new(""));
     let path = match Sysno::new(size(call.number)) {
-        Some(Sysno::read | Sysno::fstat) => open_file(),
+        Some(Sysno::read | Sysno::fstat | Sysno::getdents64) => open_file(),
         Some(FSTATAT) => argument(1).or_else(open_file),
         Some(other) if matches!(other.name(), "stat" | "lstat") => argument(0),
         _ => None,

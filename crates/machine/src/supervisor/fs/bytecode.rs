@@ -12,31 +12,61 @@ use std::{fs, io};
 
 use super::metadata::Metadata;
 use super::overlay::Overlays;
+use super::roots::{Roots, make_read_only};
 use crate::pyc;
-use crate::wire::BYTECODE;
+use crate::supervisor::namespaces::bind;
+use crate::supervisor::tracee::procfs::fd_path;
+use crate::wire::{BYTECODE, Setup};
 
+/// Where containers see the shared bytecode.
+const IN_CONTAINERS: &str = "/dev/shm/.shared-bytecode";
+
+/// The shared tree mirrors the paths that the sources have on the host.
 pub(crate) struct Bytecode {
+    /// The paths at which programs read the shared tree, and at which the supervisor writes to it.
     shared: PathBuf,
+    writable: PathBuf,
+    _directory: Option<fs::File>,
     /// The source directories whose bytecode has been linked, without the leading slash.
     linked: BTreeSet<PathBuf>,
 }
 
 impl Bytecode {
-    pub(crate) const fn new(shared: PathBuf) -> Self {
-        Self { shared, linked: BTreeSet::new() }
+    pub(crate) fn new(setup: &Setup, overlays: &Overlays) -> anyhow::Result<Option<Self>> {
+        let Some(shared) = setup.bytecode.clone() else { return Ok(None) };
+        let writable = overlays.host_path(&shared);
+        let mut bytecode = Self { shared, writable, _directory: None, linked: BTreeSet::new() };
+        if !setup.roots.is_empty() {
+            fs::create_dir_all(&bytecode.writable)?;
+            let directory = fs::File::open(&bytecode.writable)?;
+            bytecode.shared = IN_CONTAINERS.into();
+            bytecode.writable = fd_path(&directory);
+            bytecode._directory = Some(directory);
+            fs::create_dir(IN_CONTAINERS)?;
+            bind(&bytecode.writable, &bytecode.shared)?;
+            make_read_only(&bytecode.shared)?;
+        }
+        Ok(Some(bytecode))
     }
 
-    pub(crate) fn on_stat(&mut self, path: &Path) {
+    /// Must be called when the root changes, because the same paths then name other sources.
+    pub(crate) fn forget_links(&mut self) -> io::Result<()> {
+        self.linked.clear();
+        if Path::new(BYTECODE).exists() { fs::remove_dir_all(BYTECODE) } else { Ok(()) }
+    }
+
+    pub(crate) fn on_stat(&mut self, path: &Path, roots: &Roots) {
         if path.as_os_str().as_encoded_bytes().ends_with(b".py")
             && let Some(directory) = path.parent().and_then(|parent| parent.strip_prefix("/").ok())
             && stays_inside(directory)
             && self.linked.insert(directory.into())
         {
             let own = Path::new(BYTECODE).join(directory);
-            let sources = [self.shared.join(directory), path.with_file_name("__pycache__")];
+            let shared = mirror(&self.shared, directory, roots);
+            let sources = shared.into_iter().chain([path.with_file_name("__pycache__")]);
             // The first link with a name wins. If there is none, Python compiles the source.
             _ = fs::create_dir_all(&own);
-            for file in sources.iter().flat_map(|source| bytecode_files(source)) {
+            for file in sources.flat_map(|source| bytecode_files(&source)) {
                 _ = symlink(file.path(), own.join(file.file_name()));
             }
         }
@@ -44,18 +74,23 @@ impl Bytecode {
 
     /// Python validates bytecode only by the source's size and time, which may be the same for
     /// different files on two machines. So this skips the sources that a machine has written.
-    pub(crate) fn save(&self, overlays: &Overlays, metadata: &Metadata) -> io::Result<()> {
+    pub(crate) fn save(
+        &self,
+        roots: &Roots,
+        overlays: &Overlays,
+        metadata: &Metadata,
+    ) -> io::Result<()> {
         let is_shared = |source: PathBuf| {
-            !overlays.is_changed(&source)
+            !overlays.is_changed(&roots.outer_path(&source))
                 && source.metadata().is_ok_and(|file| {
                     (metadata.is_overlay(file.dev()) || !metadata.is_private(file.dev()))
                         && !metadata.was_modified((&file).into())
                 })
         };
-        let shared = overlays.host_path(&self.shared);
         for directory in &self.linked {
+            let Some(target) = mirror(&self.writable, directory, roots) else { continue };
             for file in bytecode_files(&Path::new(BYTECODE).join(directory)) {
-                let (name, target) = (file.file_name(), shared.join(directory));
+                let name = file.file_name();
                 let source = pyc::source_in(&Path::new("/").join(directory), name.as_ref());
                 if file.file_type()?.is_file()
                     && !target.join(&name).exists()
@@ -68,6 +103,12 @@ impl Bytecode {
         }
         Ok(())
     }
+}
+
+/// The directory in a shared tree for a program's source directory.
+fn mirror(tree: &Path, directory: &Path, roots: &Roots) -> Option<PathBuf> {
+    let origin = roots.origin(&Path::new("/").join(directory))?;
+    Some(tree.join(origin.strip_prefix("/").ok().filter(|origin| stays_inside(origin))?))
 }
 
 fn bytecode_files(directory: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {

@@ -29,6 +29,7 @@ use crate::behavior::Behavior;
 use crate::folders::{self, tree};
 use crate::supervisor::abi::size;
 use crate::supervisor::clock::SECOND;
+use crate::supervisor::tracee::procfs::fd_path;
 use crate::wire::{DISK, NOTICES_MAX, PowerCutLimit};
 
 /// Holds a hard link to each removed file until its removal is durable.
@@ -45,6 +46,8 @@ pub(crate) struct Disk {
     /// Some of the files outside the disk that programs have changed.
     outside_files: BTreeSet<PathBuf>,
     keeps_files_sparse: bool,
+    /// [`BACKUPS`], which is outside the root of a container.
+    backups: Option<File>,
     initial_files: Option<PathBuf>,
     /// The changes that are not durable yet, oldest first.
     log: VecDeque<Entry>,
@@ -84,7 +87,8 @@ impl Disk {
     pub(crate) fn new(initial_files: Option<PathBuf>, behavior: Behavior) -> Result<Self> {
         fs::create_dir(BACKUPS)?;
         let Behavior { keeps_files_sparse, .. } = behavior;
-        let disk = Self { initial_files, keeps_files_sparse, ..Self::default() };
+        let backups = Some(File::open(BACKUPS)?);
+        let disk = Self { initial_files, keeps_files_sparse, backups, ..Self::default() };
         disk.populate()?;
         Ok(disk)
     }
@@ -133,7 +137,7 @@ impl Disk {
         if fs::symlink_metadata(path).ok()?.is_dir() {
             return Some(Backup::EmptyDirectory);
         }
-        let link = Path::new(BACKUPS).join(self.sequence.to_string());
+        let link = fd_path(self.backups.as_ref()?).join(self.sequence.to_string());
         fs::hard_link(path, &link).ok().map(|()| Backup::HardLink(link))
     }
 

@@ -17,6 +17,8 @@ const DISK: usize = 0;
 const PROC: usize = 1;
 const FIRST_OVERLAY: usize = 3;
 
+const BLOCK_BYTES: u16 = 4096;
+
 pub(crate) struct Metadata {
     behavior: Behavior,
     /// The devices of the file systems that this machine has mounted.
@@ -115,11 +117,33 @@ impl Metadata {
             true => [accessed, modified, changed],
         };
         [stat.st_atime, stat.st_mtime, stat.st_ctime] = times.map(|time| time.unwrap_or(initial));
-        if is_volatile && !self.is_disk(device) {
-            let next = self.inodes.len() as u64 + 1;
-            stat.st_ino = *self.inodes.entry(file).or_insert(next);
+        if self.behavior.hides_host || is_volatile && !self.is_disk(device) {
+            stat.st_ino = self.stable_inode(file);
+        }
+        if self.behavior.hides_host && !self.is_proc(device) {
+            self.hide_file_system(stat, kind);
         }
         stat.st_dev = self.stable_device(device);
+    }
+
+    /// Numbers the files in the order in which programs first see them.
+    pub(crate) fn stable_inode(&mut self, file: FileId) -> u64 {
+        let next = self.inodes.len() as u64 + 1;
+        *self.inodes.entry(file).or_insert(next)
+    }
+
+    /// The C library sizes its buffers by `st_blksize`, which decides how often it reads.
+    fn hide_file_system(&self, stat: &mut Stat, kind: FileType) {
+        stat.st_blksize = BLOCK_BYTES.into();
+        if kind.is_dir() {
+            // One link means that the number of subdirectories is unknown, as on Btrfs.
+            stat.st_nlink = stat.st_nlink.min(1);
+            stat.st_size = BLOCK_BYTES.into();
+        }
+        if kind.is_dir() || !self.is_disk(stat.st_dev) {
+            let bytes = stat.st_size.unsigned_abs().next_multiple_of(BLOCK_BYTES.into());
+            stat.st_blocks = (bytes / 512).cast_signed();
+        }
     }
 
     fn initial_time(&mut self, clock: Clock) -> u64 {
@@ -130,10 +154,11 @@ impl Metadata {
     }
 
     fn stable_device(&mut self, device: u64) -> u64 {
+        // The files of an overlay report one more anonymous device for each of its layers.
+        let may_be_layer = self.mounts.len() > FIRST_OVERLAY && major(device) == 0;
         let index = match self.mounts.iter().position(|mount| *mount == device) {
             Some(index) => index as u64,
-            // The files of an overlay report one more anonymous device for each of its layers.
-            None if self.mounts.len() > FIRST_OVERLAY && major(device) == 0 => {
+            None if may_be_layer || self.behavior.hides_host => {
                 let next = (self.mounts.len() + self.devices.len()) as u64;
                 *self.devices.entry(device).or_insert(next)
             }

@@ -27,15 +27,19 @@ const MANIFEST: &str = "manifest";
 
 #[derive(Default)]
 pub(crate) struct Overlays {
+    storage: Option<File>,
     mounts: Vec<Overlay>,
     /// The changes that are already in a layer.
     baseline: Changes,
 }
 
 struct Overlay {
+    /// Its path in the host's root.
     path: PathBuf,
-    /// The real directory, which the mount hides.
+    /// The real directory.
     lower: File,
+    /// Whether the mount hides that directory, instead of being part of a container.
+    hides_lower: bool,
     upper: PathBuf,
     device: u64,
 }
@@ -57,17 +61,19 @@ impl Overlays {
         let mut paths: Vec<_> = setup.private_dirs.iter().flat_map(fs::canonicalize).collect();
         paths.retain(|path| path.is_dir() && !Path::new(TMP).starts_with(path));
         paths.sort();
-        if paths.is_empty() {
+        if paths.is_empty() && setup.roots.is_empty() {
             return Ok(overlays);
         }
         fs::create_dir(STORAGE)?;
         mount_new("tmpfs", Path::new(STORAGE), "size=2g")?;
+        overlays.storage = Some(File::open(STORAGE)?);
         for (index, path) in paths.iter().enumerate() {
             if overlays.mounts.iter().any(|outer| path.starts_with(&outer.path)) {
                 continue;
             }
-            match Overlay::mount(path, index) {
-                Ok(overlay) => overlays.mounts.push(overlay),
+            let lower = File::open(path).map_err(Into::into);
+            match lower.and_then(|lower| overlays.mount_one(lower, path, &index.to_string())) {
+                Ok(overlay) => overlays.mounts.push(Overlay { hides_lower: true, ..overlay }),
                 Err(error) => effects.warn(format!(
                     "failed to make {} private, so all runs share it: {}. `private-files` needs \
                      Linux 5.11 and a directory with no mount points",
@@ -78,11 +84,33 @@ impl Overlays {
         }
         // The working directory still refers to the real one.
         std::env::set_current_dir(std::env::current_dir()?)?;
-        for layer in &setup.layers {
-            overlays.apply(layer, setup.date()).context("failed to restore private files")?;
-        }
-        overlays.baseline = overlays.changes()?;
         Ok(overlays)
+    }
+
+    /// Mounts an unpacked image, and returns the mount point.
+    pub(super) fn mount_root(&mut self, image: File, index: usize) -> Result<PathBuf> {
+        let path = Path::new(STORAGE).join(format!("root{index}"));
+        fs::create_dir(&path)?;
+        let overlay = self.mount_one(image, &path, &format!("-{}", self.mounts.len()));
+        self.mounts.push(overlay.context("images need Linux 5.11 or later, with overlayfs")?);
+        Ok(path)
+    }
+
+    /// Mounts a directory in the supervisor's current root, which is mounted at `root`.
+    pub(super) fn mount_in_root(&mut self, lower: File, target: &Path, root: &Path) -> Result<()> {
+        let overlay = self.mount_one(lower, target, &format!("-{}", self.mounts.len()));
+        let overlay = overlay.context("the directory must not contain other mounts")?;
+        self.mounts.push(Overlay { path: root.join(target.strip_prefix("/")?), ..overlay });
+        Ok(())
+    }
+
+    /// Must be called after everything has been mounted.
+    pub(crate) fn apply_layers(&mut self, setup: &Setup) -> Result<()> {
+        for layer in setup.layers.iter().filter(|_| !self.mounts.is_empty()) {
+            self.apply(layer, setup.date()).context("failed to restore private files")?;
+        }
+        self.baseline = self.changes()?;
+        Ok(())
     }
 
     pub(crate) fn devices(&self) -> impl Iterator<Item = u64> {
@@ -91,7 +119,8 @@ impl Overlays {
 
     /// Each private directory, with a path that reaches the host's directory below it.
     pub(crate) fn host_directories(&self) -> Vec<(PathBuf, PathBuf)> {
-        self.mounts.iter().map(|it| (it.path.clone(), procfs::fd_path(&it.lower))).collect()
+        let hiding = self.mounts.iter().filter(|overlay| overlay.hides_lower);
+        hiding.map(|overlay| (overlay.path.clone(), procfs::fd_path(&overlay.lower))).collect()
     }
 
     /// A path that reaches the host's file, even if it is inside a private directory.
@@ -141,8 +170,6 @@ impl Overlays {
 
     /// Replays a layer. Its files get `date` as their times.
     fn apply(&self, layer: &Path, date: u64) -> io::Result<()> {
-        let time = Timespec { tv_sec: date.cast_signed(), tv_nsec: 0 };
-        let times = Timestamps { last_access: time, last_modification: time };
         let steps: Vec<Step> = wire::read(&mut File::open(layer.join(MANIFEST))?)?;
         for (index, step) in steps.iter().enumerate() {
             let (Step::Remove(path) | Step::Copy(path)) = step;
@@ -165,7 +192,7 @@ impl Overlays {
             }
             if let Some(new) = new {
                 copy_entry(&source, &new, path)?;
-                utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW)?;
+                set_times(path, date)?;
             }
         }
         Ok(())
@@ -181,25 +208,31 @@ impl Overlays {
         }
         Ok(changes)
     }
-}
 
-impl Overlay {
-    fn mount(path: &Path, index: usize) -> Result<Self> {
-        let [upper, work] = ["upper", "work"].map(|name| format!("{STORAGE}/{name}{index}"));
-        let lower = File::open(path)?;
-        copy_entry(path, &lower.metadata()?, Path::new(&upper))?;
+    /// `name` tells the overlay's directories in the storage from those of the others.
+    fn mount_one(&self, lower: File, path: &Path, name: &str) -> Result<Overlay> {
+        let storage = procfs::fd_path(self.storage.as_ref().context("nothing is private")?);
+        let [upper, work] = ["upper", "work"].map(|kind| storage.join(format!("{kind}{name}")));
+        copy_entry(path, &lower.metadata()?, &upper)?;
         fs::create_dir(&work)?;
         // Naming the directory by descriptor avoids having to escape commas and colons.
-        let lower_path = procfs::fd_path(&lower);
-        let layers = format!("lowerdir={},upperdir={upper},workdir={work}", lower_path.display());
-        mount_new("overlay", path, &format!("{layers},userxattr,xino=off"))?;
-        Ok(Self {
-            path: path.into(),
-            lower,
-            upper: upper.into(),
-            device: fs::metadata(path)?.dev(),
-        })
+        let options = format!(
+            "lowerdir={},upperdir={},workdir={},userxattr,xino=off",
+            procfs::fd_path(&lower).display(),
+            upper.display(),
+            work.display()
+        );
+        mount_new("overlay", path, &options)?;
+        let device = fs::metadata(path)?.dev();
+        Ok(Overlay { path: path.into(), lower, hides_lower: false, upper, device })
     }
+}
+
+/// Gives a file this Unix time, instead of the real time at which it was written.
+pub(super) fn set_times(path: &Path, seconds: u64) -> io::Result<()> {
+    let time = Timespec { tv_sec: seconds.cast_signed(), tv_nsec: 0 };
+    let times = Timestamps { last_access: time, last_modification: time };
+    Ok(utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
 /// Whether an upper entry is a whiteout or an opaque directory.

@@ -47,6 +47,11 @@ impl Trust {
         VARIABLES.map(|name| (name, CA_FILE))
     }
 
+    /// Must be called when the root changes.
+    pub(crate) fn forget_files(&mut self) {
+        self.replaced.clear();
+    }
+
     pub(crate) fn before_read(&mut self, path: &Path) -> Result<()> {
         if BUNDLES.iter().any(|name| path.ends_with(name))
             && let Ok(path) = fs::canonicalize(path)

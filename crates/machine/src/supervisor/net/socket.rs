@@ -24,6 +24,7 @@ pub(crate) struct SocketId(pub(super) u32);
 pub(crate) struct Socket {
     pub(crate) family: Family,
     pub(crate) local: SocketAddrV4,
+    pub(crate) is_bound_to_loopback: bool,
     pub(crate) peer: Option<SocketAddrV4>,
     pub(crate) state: SocketState,
     /// An error that the program has not seen yet (`SO_ERROR`).
@@ -43,8 +44,15 @@ pub(crate) enum SocketState {
 
 impl Socket {
     pub(super) const fn new(local: SocketAddrV4) -> Self {
-        let (family, state) = (Family::Ipv4, SocketState::Unconnected);
-        Self { family, local, peer: None, state, error: None, options: BTreeMap::new() }
+        Self {
+            family: Family::Ipv4,
+            local,
+            is_bound_to_loopback: false,
+            peer: None,
+            state: SocketState::Unconnected,
+            error: None,
+            options: BTreeMap::new(),
+        }
     }
 
     /// The address that binding reserves. A dual-stack socket takes the IPv4 wildcard address,

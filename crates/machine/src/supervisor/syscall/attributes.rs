@@ -1,9 +1,10 @@
 //! Calls that change a file's times, mode or owner. The real kernel runs them, and the supervisor
 //! records the resulting times.
 
-use std::fs;
+use std::{fs, io};
 
 use nix::libc;
+use rustix::io::Errno;
 
 use super::handler::{Outcome, Result};
 use super::paths::{self, PathArg};
@@ -23,7 +24,15 @@ pub(super) enum Subject {
     Relative(u64),
 }
 
-/// Handles the `chmod` and `chown` families.
+/// In a container, any change of owner succeeds if the file exists.
+pub(super) fn chown(kernel: &mut Kernel, call: &Call, subject: Subject) -> Result {
+    if kernel.roots.current().is_none() {
+        return change(kernel, call, subject);
+    }
+    let file = look_up(call, subject)?.map_err(|error| Errno::from_io_error(&error));
+    file.map(|_| Outcome::SUCCESS).map_err(|errno| errno.unwrap_or(Errno::IO).into())
+}
+
 pub(super) fn change(kernel: &mut Kernel, call: &Call, subject: Subject) -> Result {
     execute(kernel, call, subject, Touch::Status)
 }
@@ -68,8 +77,15 @@ fn execute(kernel: &mut Kernel, call: &Call, subject: Subject, touch: Touch) -> 
     if kernel.threads.execute(call)? != 0 {
         return Ok(Outcome::Continue);
     }
+    if let Ok(file) = look_up(call, subject)? {
+        kernel.metadata.touch((&file).into(), touch, kernel.clock);
+    }
+    Ok(Outcome::Continue)
+}
+
+fn look_up(call: &Call, subject: Subject) -> Result<io::Result<fs::Metadata>> {
     let [fd, path, ..] = call.args;
-    let file = match subject {
+    Ok(match subject {
         Subject::Path => fs::metadata(PathArg::Cwd(0).resolve(call)?),
         Subject::Link => fs::symlink_metadata(PathArg::Cwd(0).resolve(call)?),
         Subject::Relative(flags) if path != 0 && call.memory.load::<u8>(path)? != 0 => {
@@ -79,9 +95,5 @@ fn execute(kernel: &mut Kernel, call: &Call, subject: Subject, touch: Touch) -> 
             }
         }
         Subject::Fd | Subject::Relative(_) => fs::metadata(paths::of_descriptor(call, int(fd))),
-    };
-    if let Ok(file) = file {
-        kernel.metadata.touch((&file).into(), touch, kernel.clock);
-    }
-    Ok(Outcome::Continue)
+    })
 }

@@ -92,6 +92,14 @@ impl Syscall {
         Self { is_enabled: |behavior| behavior.loses_mapped_writes, ..self }
     }
 
+    pub(super) const fn to_hide_host(self) -> Self {
+        Self { is_enabled: |behavior| behavior.hides_host, ..self }
+    }
+
+    pub(super) const fn in_containers(self) -> Self {
+        Self { is_enabled: |behavior| behavior.pretends_users, ..self }
+    }
+
     pub(super) const fn may_stall(self) -> Self {
         Self { may_stall: true, ..self }
     }

@@ -155,7 +155,9 @@ fn data_file(kernel: &Kernel, call: &Call) -> Option<(Descriptor, PathBuf)> {
 /// Whether a file is in the data directory, or among the machine's private files. The wire format
 /// only carries UTF-8 paths.
 fn is_private(kernel: &Kernel, device: u64, path: &Path) -> bool {
-    path.to_str().is_some() && (path.starts_with(DISK) || kernel.metadata.is_overlay(device))
+    let is_in_volume = kernel.roots.current().is_some() && kernel.metadata.is_disk(device);
+    let is_in_overlay = kernel.metadata.is_overlay(device) && !kernel.roots.is_scratch(path);
+    path.to_str().is_some() && (path.starts_with(DISK) || is_in_volume || is_in_overlay)
 }
 
 fn is_ignored(path: &Path) -> bool {

@@ -42,12 +42,13 @@ pub(super) fn truncate(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 fn create_or_resize(kernel: &mut Kernel, call: &Call, path: PathArg, size: Option<u64>) -> Result {
     let Some(entry) = paths::entry(kernel, call, path)? else { return Ok(Outcome::Continue) };
+    let Some(entry) = paths::unless_standard_stream(entry) else { return Ok(Outcome::Continue) };
     let file = match fs::metadata(&entry.path) {
         Ok(file) if file.is_file() => FileId::from(&file),
         Err(_) if inode(&entry).is_none() => return create_entry(kernel, call, &entry),
         _ => return Ok(Outcome::Continue),
     };
-    if entry.is_on_disk && kernel.metadata.is_disk(file.device) {
+    if entry.is_on_disk() && kernel.metadata.is_disk(file.device) {
         if let Some(size) = size {
             overwrite_on_disk(kernel, call, &entry.path, file, size, u64::MAX)?;
         }
@@ -73,14 +74,15 @@ pub(super) fn create(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result 
 }
 
 fn create_entry(kernel: &mut Kernel, call: &Call, entry: &Entry) -> Result {
-    let change = entry.is_on_disk.then(|| Change::Created(entry.path.clone()));
+    let change = entry.disk_path.clone().map(Change::Created);
     change_entries(kernel, call, &[entry], change, Touch::Created)
 }
 
 pub(super) fn remove(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
     let Some(entry) = paths::entry(kernel, call, path)? else { return Ok(Outcome::Continue) };
-    let backup = if entry.is_on_disk { kernel.disk.before_removal(&entry.path) } else { None };
-    let change = backup.map(|backup| Change::Removed(entry.path.clone(), backup));
+    let change = entry.disk_path.as_ref().and_then(|path| {
+        kernel.disk.before_removal(path).map(|backup| Change::Removed(path.clone(), backup))
+    });
     change_entries(kernel, call, &[&entry], change, Touch::Status)
 }
 
@@ -97,10 +99,9 @@ pub(super) fn rename(kernel: &mut Kernel, call: &Call, from: PathArg, to: PathAr
         (Some(from), Some(to)) if inode(&from) != inode(&to) => (from, to),
         _ => return Ok(Outcome::Continue),
     };
-    let change = (from.is_on_disk && to.is_on_disk).then(|| Change::Renamed {
-        from: from.path.clone(),
-        to: to.path.clone(),
-        replaced: kernel.disk.before_removal(&to.path),
+    let change = from.disk_path.clone().zip(to.disk_path.clone()).map(|(from, to)| {
+        let replaced = kernel.disk.before_removal(&to);
+        Change::Renamed { from, to, replaced }
     });
     change_entries(kernel, call, &[&from, &to], change, Touch::Status)
 }
@@ -238,7 +239,7 @@ fn try_lock(kernel: &mut Kernel, call: &Call, command: i32) -> Result {
 }
 
 fn check_space_to_create(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result<()> {
-    let is_new = |entry: Entry| entry.is_on_disk && inode(&entry).is_none();
+    let is_new = |entry: Entry| entry.is_on_disk() && inode(&entry).is_none();
     if kernel.disk.is_full && paths::entry(kernel, call, path)?.is_some_and(is_new) {
         kernel.effects.push(Effect::OutOfSpace);
         return Err(Errno::NOSPC.into());
@@ -336,7 +337,7 @@ fn change_entries(
         }
         kernel.metadata.touch(entry.directory, Touch::Modified, kernel.clock);
         inodes.push(entry.directory.inode);
-        if !entry.is_on_disk {
+        if !entry.is_on_disk() {
             paths::report_if_real(kernel, &entry.path);
         }
     }

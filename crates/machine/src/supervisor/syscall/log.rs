@@ -72,8 +72,9 @@ impl Log {
         }
     }
 
-    pub(crate) fn signal(&mut self, tid: Tid, signal: Signal) {
-        self.line(tid, &format!("--- {signal} ---"));
+    pub(crate) fn signal(&mut self, tid: Tid, number: i32) {
+        let name = Signal::try_from(number).map_or(format!("signal {number}"), |it| it.to_string());
+        self.line(tid, &format!("--- {name} ---"));
     }
 
     pub(crate) fn termination(&mut self, effect: &Effect) {

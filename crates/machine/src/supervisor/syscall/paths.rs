@@ -56,7 +56,14 @@ pub(super) struct Entry {
     /// Canonical, except for the last component.
     pub(super) path: PathBuf,
     pub(super) directory: FileId,
-    pub(super) is_on_disk: bool,
+    /// If it is on the disk, the path for the undo log.
+    pub(super) disk_path: Option<PathBuf>,
+}
+
+impl Entry {
+    pub(super) const fn is_on_disk(&self) -> bool {
+        self.disk_path.is_some()
+    }
 }
 
 /// Returns `None` if the directory does not exist.
@@ -65,13 +72,30 @@ pub(super) fn entry(kernel: &Kernel, call: &Call, arg: PathArg) -> Result<Option
         let parent = fs::canonicalize(path.parent()?).ok()?;
         let directory = FileId::from(&fs::metadata(&parent).ok()?);
         let is_on_disk = kernel.metadata.is_disk(directory.device);
-        Some(Entry { path: parent.join(path.file_name()?), directory, is_on_disk })
+        let path = parent.join(path.file_name()?);
+        let disk_path = is_on_disk.then(|| kernel.roots.on_disk(&path));
+        Some(Entry { path, directory, disk_path })
     };
     Ok(locate(arg.resolve(call)?))
 }
 
+/// Returns `None` for `/dev/stderr` and any other link into `/proc/self`, which would lead the
+/// supervisor to one of its own descriptors.
+pub(super) fn unless_standard_stream(entry: Entry) -> Option<Entry> {
+    const LINKS_MAX: usize = 40;
+    let follow = |link: &PathBuf| {
+        let target = link.parent()?.join(fs::read_link(link).ok()?);
+        Some(fs::canonicalize(target.parent()?).ok()?.join(target.file_name()?))
+    };
+    let mut chain = std::iter::successors(Some(entry.path.clone()), follow).take(LINKS_MAX);
+    (!chain.any(|path| path.starts_with("/proc/1/fd"))).then_some(entry)
+}
+
 /// Whether a canonical path is a file of the host, rather than of this machine.
 pub(super) fn is_real(kernel: &Kernel, path: &Path) -> bool {
+    if kernel.roots.current().is_some() {
+        return false;
+    }
     let device = |path: &Path| fs::symlink_metadata(path).ok().map(|file| file.dev());
     let Some(parent) = path.parent().and_then(device) else { return true };
     // The file itself may be bind-mounted from the host.
@@ -81,7 +105,9 @@ pub(super) fn is_real(kernel: &Kernel, path: &Path) -> bool {
 
 /// Notes a change outside the disk, and reports it if other machines and later runs will see it.
 pub(super) fn report_if_real(kernel: &mut Kernel, path: &Path) {
-    kernel.disk.note_outside(path);
+    if !kernel.roots.is_scratch(path) {
+        kernel.disk.note_outside(path);
+    }
     if is_real(kernel, path) {
         kernel.effects.wrote_outside(path);
     }

@@ -7,6 +7,7 @@ use rustix::net::sockopt::{self, Timeout};
 use super::addresses::{bind_address, ipv4_address, return_address, return_bytes};
 use super::blocking::has_timed_out;
 use super::handler::{Outcome, Result, check, descriptor};
+use super::users;
 use super::{paths, udp};
 use crate::supervisor::abi::{Layout, SUN_PATH, SockaddrNl, int, register};
 use crate::supervisor::descriptor::Descriptor;
@@ -84,6 +85,7 @@ pub(super) fn bind(kernel: &mut Kernel, call: &mut Call) -> Result {
     };
     let (family, address) = bind_address(call, kernel.network.socket(id).family)?;
     kernel.network.socket(id).family = family;
+    kernel.network.socket(id).is_bound_to_loopback = address.ip().is_loopback();
     kernel.network.bind(id, &file.fd, address)?;
     Ok(Outcome::SUCCESS)
 }
@@ -108,6 +110,12 @@ pub(super) fn listen(kernel: &mut Kernel, call: &mut Call) -> Result {
     let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
     let port = kernel.network.listen(id, &file.fd)?;
     kernel.effects.push(Effect::Listens(port));
+    // An entrypoint may first run a temporary server that other containers could not reach.
+    if let Some(startup) = &mut kernel.startup
+        && !kernel.network.socket(id).is_bound_to_loopback
+    {
+        startup.on_listen(port, kernel.clock.now);
+    }
     Ok(Outcome::SUCCESS)
 }
 
@@ -173,7 +181,13 @@ pub(super) fn getsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
     if let Some(value) = kernel.services.udp(&file).and_then(|it| udp::option(it, option)) {
         return return_bytes(call, buffer, length, &value.to_bytes());
     }
-    let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
+    let Some(id) = kernel.network.find(&file) else {
+        let asks_for_user = option == (libc::SOL_SOCKET, libc::SO_PEERCRED);
+        if asks_for_user && kernel.roots.current().is_some() {
+            return users::peer_credentials(kernel, call, buffer);
+        }
+        return Ok(Outcome::Continue);
+    };
     let socket = kernel.network.socket(id);
     if let Some(value) = socket.options.get(&option) {
         return return_bytes(call, buffer, length, value);

@@ -10,6 +10,7 @@ use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
 use rustix::io::Errno;
 
 use super::handler::{Outcome, Result};
+use super::users;
 use crate::supervisor::abi::{Stat, Timespec, int};
 use crate::supervisor::clock::TICK;
 use crate::supervisor::kernel::Kernel;
@@ -49,7 +50,7 @@ fn look_up(kernel: &mut Kernel, call: &Call, path: u64, flags: i32) -> Result<Op
     }
     let Some(path) = call.memory.path(path).if_mapped()? else { return Ok(None) };
     if let Some(bytecode) = &mut kernel.bytecode {
-        bytecode.on_stat(&path);
+        bytecode.on_stat(&path, &kernel.roots);
     }
     let flags = match flags {
         libc::AT_EMPTY_PATH if path.as_os_str().is_empty() => {
@@ -101,6 +102,14 @@ fn as_seen_by_program(stat: &rustix::fs::Stat) -> Stat {
 
 fn rewrite(kernel: &mut Kernel, call: &Call, stat: &mut Stat) {
     kernel.metadata.rewrite(stat, kernel.clock);
+    if let Some(credentials) = users::credentials(kernel, call.tid) {
+        stat.st_uid = credentials.user.effective;
+        stat.st_gid = credentials.group.effective;
+    } else if kernel.behavior.hides_host {
+        // Otherwise, the system's files would only belong to the program if the user is root.
+        stat.st_uid = UID;
+        stat.st_gid = UID;
+    }
     // A file that was just changed must not seem to be from the future.
     if kernel.behavior.tracks_file_times
         && stat.st_ctime.nanos().abs_diff(kernel.clock.realtime()) < TICK

@@ -5,6 +5,7 @@ use std::fs;
 use rustix::fs::{SeekFrom, makedev};
 
 use super::handler::{Outcome, Result};
+use super::host;
 use crate::supervisor::abi::{Iovec, Rusage, Sysinfo, Timespec, Tms, size};
 use crate::supervisor::clock::{MILLISECOND, SECOND};
 use crate::supervisor::descriptor::Descriptor;
@@ -94,6 +95,11 @@ fn is_random_device(file: &Descriptor) -> bool {
 }
 
 fn proc_file(kernel: &mut Kernel, call: &Call, path: &str) -> Option<String> {
+    if kernel.behavior.hides_host
+        && let Some(contents) = host::proc_file(path)
+    {
+        return Some(contents);
+    }
     let (clock, kb) = (kernel.clock, MEMORY >> 10);
     let real_lines = |keep: fn(&str) -> bool| -> Option<String> {
         Some(

@@ -16,9 +16,10 @@ use super::entry::Condition::{HasAnyFlag, IsOneOf};
 use super::entry::{Syscall, handle, native, row};
 use super::paths::PathArg::{At, Cwd};
 use super::signals::Addressing;
+use super::users::Kind::{Group, User};
 use super::{
-    attributes, connect, files, futex, interfaces, poll, process, read, signals, sockets, stat,
-    system, time, write,
+    attributes, connect, files, futex, host, interfaces, poll, process, read, signals, sockets,
+    stat, system, time, users, write,
 };
 use crate::supervisor::abi::size;
 use crate::supervisor::arch::FSTATAT;
@@ -80,21 +81,23 @@ const SOCKETS: &[Syscall] = &[
 ];
 
 const FILES: &[Syscall] = &[
-    native(sys![chdir, statfs, getxattr, lgetxattr, listxattr, llistxattr], "p"),
-    native(sys![fchdir, fstatfs, fgetxattr, flistxattr], "d"),
+    native(sys![chdir, getxattr, lgetxattr, listxattr, llistxattr], "p"),
+    native(sys![fchdir, fgetxattr, flistxattr], "d"),
     native(sys![faccessat, faccessat2], "dpo"),
     native(sys![fadvise64, readahead], "dll"),
     native(sys![getcwd], "xl"),
-    native(sys![getdents64], "dxl"),
+    handle(sys![getdents64], "dxl", host::getdents64).to_hide_host(),
+    handle(sys![statfs], "p", host::statfs).to_hide_host(),
+    handle(sys![fstatfs], "d", host::statfs).to_hide_host(),
     native(sys![readlinkat], "dpxl"),
     native(sys![umask], "o"),
     handle(sys![utimensat], "dpxx", attributes::utimensat).for_file_times(),
     handle(sys![fchmod], "do", |k, c| attributes::change(k, c, Fd)).for_file_times(),
-    handle(sys![fchown], "ddd", |k, c| attributes::change(k, c, Fd)).for_file_times(),
+    handle(sys![fchown], "ddd", |k, c| attributes::chown(k, c, Fd)).for_file_times(),
     handle(sys![fchmodat], "dpo", |k, c| attributes::change(k, c, Relative(0))).for_file_times(),
     handle(sys![fchmodat2], "dpox", |k, c| attributes::change(k, c, Relative(c.args[3])))
         .for_file_times(),
-    handle(sys![fchownat], "dpddx", |k, c| attributes::change(k, c, Relative(c.args[4])))
+    handle(sys![fchownat], "dpddx", |k, c| attributes::chown(k, c, Relative(c.args[4])))
         .for_file_times(),
     handle(sys![openat], "dpx", |k, c| files::open(k, c, At(1)))
         .when(HasAnyFlag(2, O_CREAT | O_TRUNC)),
@@ -129,16 +132,23 @@ const MEMORY: &[Syscall] = &[
 ];
 
 const PROCESSES: &[Syscall] = &[
-    native(sys![getpid, getppid, gettid, getuid, geteuid, getgid, getegid, setsid], ""),
-    native(sys![getpgid, getsid, setuid, setgid, setfsuid, setfsgid, sched_getscheduler], "d"),
+    native(sys![getpid, getppid, gettid, setsid], ""),
+    native(sys![getpgid, getsid, sched_getscheduler], "d"),
     native(sys![sched_get_priority_max, sched_get_priority_min], "d"),
-    native(sys![getpriority, ioprio_get, setpgid, setreuid, setregid], "dd"),
-    native(sys![setresuid, setresgid], "ddd"),
-    native(sys![getgroups, setgroups, getrlimit, setrlimit, get_robust_list, prctl], "dx"),
-    native(sys![sched_getattr, sched_getparam], "dx"),
-    native(sys![prlimit64], "ddxx"),
-    native(sys![set_tid_address, uname], "x"),
-    native(sys![capget, capset, clone, clone3, getresuid, getresgid, set_robust_list], "xx"),
+    native(sys![getpriority, ioprio_get, setpgid], "dd"),
+    native(sys![get_robust_list, prctl, sched_getattr, sched_getparam], "dx"),
+    handle(sys![getrlimit], "dx", |_, c| host::limit(c, c.args[0], c.args[1]))
+        .when(IsOneOf(0, host::LIMITS))
+        .to_hide_host(),
+    handle(sys![setrlimit], "dx", |_, c| host::limit(c, c.args[0], 0))
+        .when(IsOneOf(0, host::LIMITS))
+        .to_hide_host(),
+    handle(sys![prlimit64], "ddxx", |_, c| host::limit(c, c.args[1], c.args[3]))
+        .when(IsOneOf(1, host::LIMITS))
+        .to_hide_host(),
+    handle(sys![uname], "x", host::uname).to_hide_host(),
+    native(sys![set_tid_address], "x"),
+    native(sys![capget, capset, clone, clone3, set_robust_list], "xx"),
     native(sys![execve], "pxx"),
     native(sys![execveat], "dpxxx"),
     handle(sys![exit], "d", process::exit),
@@ -154,6 +164,25 @@ const PROCESSES: &[Syscall] = &[
     handle(sys![getcpu], "xx", system::getcpu),
     handle(sys![sched_rr_get_interval], "dx", system::sched_rr_get_interval),
     handle(sys![sched_getaffinity], "dlx", system::sched_getaffinity),
+];
+
+const USERS: &[Syscall] = &[
+    handle(sys![getuid], "", |k, c| users::get_real(k, c, User)).in_containers(),
+    handle(sys![getgid], "", |k, c| users::get_real(k, c, Group)).in_containers(),
+    handle(sys![geteuid], "", |k, c| users::get_effective(k, c, User)).in_containers(),
+    handle(sys![getegid], "", |k, c| users::get_effective(k, c, Group)).in_containers(),
+    handle(sys![getresuid], "xx", |k, c| users::get_all(k, c, User)).in_containers(),
+    handle(sys![getresgid], "xx", |k, c| users::get_all(k, c, Group)).in_containers(),
+    handle(sys![getgroups], "dx", users::getgroups).in_containers(),
+    handle(sys![setuid], "d", |k, c| users::set(k, c, User)).in_containers(),
+    handle(sys![setgid], "d", |k, c| users::set(k, c, Group)).in_containers(),
+    handle(sys![setreuid], "dd", |k, c| users::set_two(k, c, User)).in_containers(),
+    handle(sys![setregid], "dd", |k, c| users::set_two(k, c, Group)).in_containers(),
+    handle(sys![setresuid], "ddd", |k, c| users::set_all(k, c, User)).in_containers(),
+    handle(sys![setresgid], "ddd", |k, c| users::set_all(k, c, Group)).in_containers(),
+    handle(sys![setfsuid], "d", |k, c| users::get_effective(k, c, User)).in_containers(),
+    handle(sys![setfsgid], "d", |k, c| users::get_effective(k, c, Group)).in_containers(),
+    row(sys![setgroups], "dx", Ignore).in_containers(),
 ];
 
 const SIGNALS: &[Syscall] = &[
@@ -211,8 +240,8 @@ const LEGACY: &[Syscall] = &[
     native(legacy![readlink], "pxl"),
     native(legacy![access], "po"),
     handle(legacy![chmod], "po", |k, c| attributes::change(k, c, Path)).for_file_times(),
-    handle(legacy![chown], "pdd", |k, c| attributes::change(k, c, Path)).for_file_times(),
-    handle(legacy![lchown], "pdd", |k, c| attributes::change(k, c, Link)).for_file_times(),
+    handle(legacy![chown], "pdd", |k, c| attributes::chown(k, c, Path)).for_file_times(),
+    handle(legacy![lchown], "pdd", |k, c| attributes::chown(k, c, Link)).for_file_times(),
     handle(legacy![utime], "px", attributes::utime).for_file_times(),
     handle(legacy![utimes], "px", |k, c| attributes::utimes(k, c, Path, c.args[1]))
         .for_file_times(),
@@ -237,7 +266,7 @@ const LEGACY: &[Syscall] = &[
 
 /// Every listed call, with its row.
 pub(super) fn all() -> impl Iterator<Item = (Sysno, &'static Syscall)> {
-    [DESCRIPTORS, SOCKETS, FILES, MEMORY, PROCESSES, SIGNALS, TIME, NOT_SIMULATED, LEGACY]
+    [DESCRIPTORS, SOCKETS, FILES, MEMORY, PROCESSES, USERS, SIGNALS, TIME, NOT_SIMULATED, LEGACY]
         .into_iter()
         .flatten()
         .flat_map(|row| row.numbers.iter().map(move |number| (*number, row)))

@@ -17,6 +17,7 @@ use syscalls::Sysno;
 
 use super::memory::Memory;
 use super::{Tid, procfs};
+use crate::container::Root;
 use crate::inputs::{Access, FileInput, FileState};
 use crate::supervisor::abi::{int, size};
 
@@ -32,6 +33,8 @@ pub(crate) struct FileWatcher {
     overlays: Vec<(PathBuf, PathBuf)>,
     /// The device of the machine's own files.
     own_device: u64,
+    /// The programs' container, and a path that leads from there to the host's root.
+    container: Option<(Root, PathBuf)>,
     seen: BTreeSet<(OsString, Access)>,
     unreported: Vec<FileInput>,
     /// The last two operations other than listings, oldest first.
@@ -55,7 +58,12 @@ impl FileWatcher {
 
     pub(crate) fn new(overlays: Vec<(PathBuf, PathBuf)>, own_device: u64) -> Self {
         let (seen, unreported, recent) = Default::default();
-        Self { overlays, own_device, seen, unreported, recent }
+        Self { overlays, own_device, container: None, seen, unreported, recent }
+    }
+
+    pub(crate) fn enter(&mut self, container: Option<(Root, PathBuf)>) {
+        self.container = container;
+        self.seen.clear();
     }
 
     pub(crate) fn watches(call: Sysno) -> bool {
@@ -165,18 +173,20 @@ impl FileWatcher {
     }
 
     fn record(&mut self, path: &Path, access: Access) {
-        if self.seen.insert((path.into(), access))
-            && let Some(state) = self.state_on_host(path, access)
-        {
-            self.unreported.push(FileInput { path: path.into(), access, state });
+        let is_virtual = VIRTUAL_DIRECTORIES.iter().any(|directory| path.starts_with(directory));
+        if is_virtual || !self.seen.insert((path.into(), access)) {
+            return;
         }
+        let original = match &self.container {
+            Some((root, host)) => original_of(root, host, path, access),
+            None => self.state_on_host(path, access).map(|state| (path.into(), state)),
+        };
+        let input = |(path, state): (PathBuf, _)| FileInput { path: path.into(), access, state };
+        self.unreported.extend(original.map(input));
     }
 
     /// Returns `None` if the path has nothing to do with the host's files.
     fn state_on_host(&self, path: &Path, access: Access) -> Option<FileState> {
-        if VIRTUAL_DIRECTORIES.iter().any(|directory| path.starts_with(directory)) {
-            return None;
-        }
         let nearest = path.ancestors().find_map(|it| fs::symlink_metadata(it).ok())?;
         if nearest.dev() == self.own_device {
             return path.starts_with("/etc").then_some(FileState::Simulated);
@@ -186,6 +196,24 @@ impl FileWatcher {
             overlays.find_map(|(view, host)| Some(host.join(path.strip_prefix(view).ok()?)));
         Some(FileState::of(hidden.as_deref().unwrap_or(path), access))
     }
+}
+
+/// The host's path and state of a container's file. `host` leads to the host's root.
+fn original_of(
+    root: &Root,
+    host: &Path,
+    path: &Path,
+    access: Access,
+) -> Option<(PathBuf, FileState)> {
+    if ["/etc/hosts", "/etc/resolv.conf"].map(Path::new).contains(&path) {
+        return Some((path.into(), FileState::Simulated));
+    }
+    let origin = root.origin(path)?;
+    // The stable path is a symlink, which another command may change in the meantime.
+    let real =
+        origin.strip_prefix(&root.stable_path).map_or(origin.clone(), |it| root.image.join(it));
+    let state = FileState::of(&host.join(real.strip_prefix("/").ok()?), access);
+    Some((origin, state))
 }
 
 /// Calls are matched by name, because many of them exist only on x86-64.

@@ -80,12 +80,22 @@ pub(crate) fn set_options(tid: Tid) -> Result<()> {
     check("PTRACE_SETOPTIONS", tid, ptrace::setoptions(Pid::from_raw(tid), options)).map(drop)
 }
 
-pub(crate) fn resume(tid: Tid, signal: Option<Signal>) -> Result<()> {
-    check("PTRACE_CONT", tid, ptrace::cont(Pid::from_raw(tid), signal)).map(drop)
+pub(crate) fn resume(tid: Tid, signal: Option<i32>) -> Result<()> {
+    check("PTRACE_CONT", tid, restart(tid, false, signal)).map(drop)
 }
 
-pub(crate) fn resume_to_syscall(tid: Tid, signal: Option<Signal>) -> Result<()> {
-    check("PTRACE_SYSCALL", tid, ptrace::syscall(Pid::from_raw(tid), signal)).map(drop)
+pub(crate) fn resume_to_syscall(tid: Tid, signal: Option<i32>) -> Result<()> {
+    check("PTRACE_SYSCALL", tid, restart(tid, true, signal)).map(drop)
+}
+
+#[expect(unsafe_code, reason = "nix's wrappers cannot pass a real-time signal")]
+fn restart(tid: Tid, stops_at_syscall: bool, signal: Option<i32>) -> nix::Result<()> {
+    let request = if stops_at_syscall { libc::PTRACE_SYSCALL } else { libc::PTRACE_CONT };
+    let signal = libc::c_long::from(signal.unwrap_or(0));
+    // SAFETY: these two requests ignore the address, and take the data as a number.
+    let result =
+        unsafe { libc::ptrace(request, tid, std::ptr::null_mut::<libc::c_void>(), signal) };
+    Errno::result(result).map(drop)
 }
 
 pub(crate) fn single_step(tid: Tid) -> Result<()> {

@@ -2,13 +2,13 @@
 
 use std::os::fd::OwnedFd;
 
-use nix::sys::signal::Signal;
 use syscalls::Sysno;
 
 use super::error::{IfMapped, Result};
 use super::memory::Memory;
 use super::vdso::VdsoClock;
 use super::{Tid, ptrace};
+use crate::container::User;
 use crate::supervisor::abi::{int, size};
 use crate::supervisor::arch::Registers;
 
@@ -20,6 +20,8 @@ pub(crate) struct Thread {
     pub(crate) progress: Progress,
     pub(crate) vdso: Option<VdsoClock>,
     pub(crate) hook: Hook,
+    /// In a container, the IDs that it believes it has.
+    pub(crate) credentials: Option<Credentials>,
     pub(crate) freeze: Option<Freeze>,
     /// Whether it has just seen a timestamp that may be ahead of its vDSO clock.
     pub(crate) has_seen_time: bool,
@@ -38,7 +40,7 @@ pub(crate) struct Thread {
     /// The registers at the start of the last intercepted call.
     pub(super) registers: Option<Registers>,
     /// The signal to deliver when the thread resumes.
-    pub(super) signal: Option<Signal>,
+    pub(super) signal: Option<i32>,
     /// How often it was preempted in a spin loop since its last call.
     pub(super) preemptions: u32,
     /// Whether `execve` has made the real cycle counter readable again.
@@ -68,6 +70,26 @@ pub(crate) enum JobChange {
     /// Stopped by this signal.
     Stopped(i32),
     Continued,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Credentials {
+    pub(crate) user: Ids,
+    pub(crate) group: Ids,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Ids {
+    pub(crate) real: u32,
+    pub(crate) effective: u32,
+    pub(crate) saved: u32,
+}
+
+impl From<User> for Credentials {
+    fn from(User { uid, gid }: User) -> Self {
+        let [user, group] = [uid, gid].map(|id| Ids { real: id, effective: id, saved: id });
+        Self { user, group }
+    }
 }
 
 /// The hook in a thread's process.

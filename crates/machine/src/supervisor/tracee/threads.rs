@@ -24,9 +24,10 @@ use super::file_watcher::FileWatcher;
 use super::memory::Memory;
 use super::native::Native;
 use super::ptrace::{self, ALL_PROCESSES, Event, PidFd};
-use super::thread::{Call, State, Thread};
+use super::thread::{Call, Credentials, State, Thread};
 use super::watchdog::{INTERRUPT, Watchdog};
 use super::{Tid, procfs, vdso};
+use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::{EXEC_RESETS_COUNTER_TRAP, INSTRUCTION_MAX, Registers};
 use crate::wire::Effect;
@@ -40,7 +41,10 @@ pub(crate) struct Threads {
     pub(crate) file_watcher: Option<FileWatcher>,
     /// Only present if source lines are being recorded.
     pub(crate) native: Option<Native>,
-    main_process: Tid,
+    pub(crate) main_process: Tid,
+    /// A process that the supervisor has started besides the program, and whether it succeeded.
+    pub(crate) helper: Option<(Tid, Option<bool>)>,
+    has_real_time_signals: bool,
     processes: BTreeMap<Tid, PidFd>,
     /// New threads whose first stop has arrived, but which are not registered yet.
     unregistered: BTreeSet<Tid>,
@@ -53,8 +57,8 @@ pub(crate) struct Threads {
 pub(crate) enum Stop {
     Syscall,
     /// It will receive this signal when it resumes.
-    Signal(Signal),
-    /// It was about to receive this real-time signal, which nix cannot forward.
+    Signal(i32),
+    /// It was about to receive this real-time signal, which older revisions drop.
     DroppedSignal(i32),
     /// It spins, perhaps waiting for a thread that has not had its turn.
     SpinLoop,
@@ -68,13 +72,19 @@ pub(crate) trait Observer {
 }
 
 impl Threads {
-    pub(crate) fn new(file_watcher: Option<FileWatcher>, native: Option<Native>) -> Self {
+    pub(crate) fn new(
+        file_watcher: Option<FileWatcher>,
+        native: Option<Native>,
+        behavior: Behavior,
+    ) -> Self {
         Self {
             all: BTreeMap::new(),
             termination: None,
             file_watcher,
             native,
             main_process: 0,
+            helper: None,
+            has_real_time_signals: behavior.has_real_time_signals,
             processes: BTreeMap::new(),
             unregistered: BTreeSet::new(),
             steps: 0,
@@ -83,15 +93,19 @@ impl Threads {
     }
 
     /// Waits until a new launcher stops itself to be traced. Returns false if it exits instead.
-    pub(crate) fn attach(&mut self, pid: Tid) -> Result<bool> {
-        self.main_process = pid;
-        self.register(pid, pid)?;
+    pub(crate) fn attach(&mut self, pid: Tid, credentials: Option<Credentials>) -> Result<bool> {
+        self.register(pid, pid)?.credentials = credentials;
         // It is not traced yet, so the watchdog must not interrupt it.
         let has_stopped = matches!(self.wait()?, Some((_, Event::Signal(_))));
         if has_stopped {
             ptrace::set_options(pid)?;
         }
         Ok(has_stopped)
+    }
+
+    /// Returns `None` while the helper is running.
+    pub(crate) fn take_helper_result(&mut self) -> Option<bool> {
+        self.helper.take_if(|(_, result)| result.is_some()).and_then(|(_, result)| result)
     }
 
     pub(crate) fn kill_all(&mut self) -> Result<()> {
@@ -158,6 +172,7 @@ impl Threads {
             return Ok(Stop::Other);
         };
         let (pid, mut signal) = (thread.pid, thread.signal.take());
+        let credentials = thread.credentials;
         let resume = if observer.is_some() { ptrace::resume_to_syscall } else { ptrace::resume };
         self.steps = self.steps.wrapping_add(1);
         let mut samples = Vec::new();
@@ -191,7 +206,7 @@ impl Threads {
         match event {
             Some(Event::Signal(libc::SIGSEGV)) if emulate_counter_read(tid, now)? => {}
             Some(Event::Signal(number)) => return Ok(self.on_signal(tid, number)),
-            Some(Event::Exec) => self.on_exec(pid, rng)?,
+            Some(Event::Exec) => self.on_exec(pid, credentials, rng)?,
             Some(Event::Clone { is_vfork }) => self.on_clone(tid, pid, is_vfork)?,
             Some(Event::Seccomp | Event::Syscall | Event::Exited(_)) | None => {}
         }
@@ -352,18 +367,21 @@ impl Threads {
     }
 
     fn on_signal(&mut self, tid: Tid, number: i32) -> Stop {
-        let Ok(signal) = Signal::try_from(number) else { return Stop::DroppedSignal(number) };
-        self.all.entry(tid).and_modify(|thread| thread.signal = Some(signal));
-        Stop::Signal(signal)
+        if !self.has_real_time_signals && Signal::try_from(number).is_err() {
+            return Stop::DroppedSignal(number);
+        }
+        self.all.entry(tid).and_modify(|thread| thread.signal = Some(number));
+        Stop::Signal(number)
     }
 
-    fn on_exec(&mut self, pid: Tid, rng: &mut Rng) -> Result<()> {
+    fn on_exec(&mut self, pid: Tid, credentials: Option<Credentials>, rng: &mut Rng) -> Result<()> {
         self.all.retain(|_, thread| thread.pid != pid);
         self.release_vfork_parent(pid);
         if let Some(watcher) = &mut self.file_watcher {
             watcher.on_exec(pid);
         }
         let thread = self.register(pid, pid)?;
+        thread.credentials = credentials;
         thread.needs_counter_trap = EXEC_RESETS_COUNTER_TRAP;
         thread.vdso = vdso::install(pid, rng).if_mapped()?.flatten();
         self.native.as_mut().map_or(Ok(()), |it| it.on_exec(pid))
@@ -373,9 +391,10 @@ impl Threads {
         let Some(child) = ptrace::event_message(tid)? else { return Ok(()) };
         while !self.unregistered.remove(&child) && self.wait()?.is_some() {}
         let process = if procfs::is_thread_of(pid, child) { pid } else { child };
-        let inherited = self.all.get(&tid).map(|parent| (parent.vdso, parent.hook));
+        let inherited =
+            self.all.get(&tid).map(|parent| (parent.vdso, parent.hook, parent.credentials));
         let thread = self.register(child, process)?;
-        (thread.vdso, thread.hook) = inherited.unwrap_or_default();
+        (thread.vdso, thread.hook, thread.credentials) = inherited.unwrap_or_default();
         if let Some(native) = self.native.as_mut().filter(|_| process != pid) {
             native.on_fork(pid, child);
         }
@@ -392,6 +411,9 @@ impl Threads {
             return self.wake_joiners(pid);
         }
         self.processes.remove(&pid);
+        if let Some((_, result)) = self.helper.as_mut().filter(|(helper, _)| *helper == pid) {
+            *result = Some(status.success());
+        }
         self.native.iter_mut().for_each(|it| it.forget(pid));
         let reason = match status.signal().and_then(|number| Signal::try_from(number).ok()) {
             Some(signal) => format!("the signal {signal}"),

@@ -3,6 +3,7 @@
 //! Traced threads are already stopped between their turns, so a stopped process is one that gets no
 //! turns. The real kernel never knows, so the supervisor also notifies the parent.
 
+use nix::libc::{SIGTSTP, SIGTTIN, SIGTTOU};
 use nix::sys::signal::Signal;
 use nix::unistd::{Pid, getpgid};
 
@@ -42,14 +43,14 @@ impl Threads {
     /// Stops a process if that is the default action of the signal that `tid` is about to receive.
     pub(crate) fn apply_terminal_stop(&mut self, tid: Tid) -> Result<()> {
         let Some(thread) = self.all.get_mut(&tid) else { return Ok(()) };
-        let stops = |signal: &mut Signal| {
-            matches!(signal, Signal::SIGTSTP | Signal::SIGTTIN | Signal::SIGTTOU) && {
+        let stops = |signal: &mut i32| {
+            matches!(*signal, SIGTSTP | SIGTTIN | SIGTTOU) && {
                 let signals = procfs::signals(tid);
-                (signals.caught | signals.ignored) & procfs::signal_bit(*signal as i32) == 0
+                (signals.caught | signals.ignored) & procfs::signal_bit(*signal) == 0
             }
         };
         match (thread.signal.take_if(stops), thread.pid) {
-            (Some(signal), pid) => self.change_job(pid, JobChange::Stopped(signal as i32)),
+            (Some(signal), pid) => self.change_job(pid, JobChange::Stopped(signal)),
             (None, _) => Ok(()),
         }
     }

@@ -34,7 +34,7 @@ impl Threads {
             ptrace::resume(tid, pending.take())?;
             if let Some(Event::Signal(number)) = self.next_stop(tid)? {
                 // SIGSTOP comes from the watchdog.
-                pending = Signal::try_from(number).ok().filter(|_| number != SIGSTOP);
+                pending = (number != SIGSTOP).then_some(number);
                 continue;
             }
             let in_handler = ptrace::registers(tid)?

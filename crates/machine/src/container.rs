@@ -1,0 +1,128 @@
+//! What a machine needs in order to run a program from a container image.
+
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+/// The directory on a machine's disk that has a subdirectory for each volume.
+pub const VOLUMES: &str = "volumes";
+
+/// The files that a container sees.
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq)]
+pub struct Root {
+    /// The unpacked image. The container gets a copy-on-write view of it.
+    pub image: PathBuf,
+    /// Another path to the image, which stays the same when the image is rebuilt.
+    pub stable_path: PathBuf,
+    /// A mount comes after those that contain it.
+    pub mounts: Vec<Mount>,
+}
+
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, Debug)]
+pub struct Mount {
+    /// An absolute path in the container.
+    pub target: PathBuf,
+    pub source: Source,
+    pub is_read_only: bool,
+}
+
+/// None of these lets a container change a file of the host.
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, Debug)]
+pub enum Source {
+    /// A directory on the machine's disk.
+    Volume { name: String, initial: Initial },
+    /// A copy-on-write view of a directory of the host.
+    Directory(PathBuf),
+    /// A copy of a file of the host.
+    File(PathBuf),
+    /// A file with these contents.
+    Text(String),
+    /// A directory that is empty whenever the container starts.
+    Temporary,
+}
+
+/// What a new volume contains.
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, Debug)]
+pub enum Initial {
+    Empty,
+    /// The image's directory at the volume's path.
+    Image(PathBuf),
+    CopyOf(PathBuf),
+}
+
+/// How a program runs in a container.
+#[derive(Serialize, Deserialize, Clone)]
+pub struct Process {
+    /// An index into [`Setup::roots`](crate::wire::Setup::roots).
+    pub root: usize,
+    pub user: User,
+    /// The name of the signal that asks the program to stop, such as `SIGQUIT`.
+    pub stop_signal: String,
+    pub readiness: Option<Readiness>,
+}
+
+#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct User {
+    pub uid: u32,
+    pub gid: u32,
+}
+
+/// When to report [`Effect::Ready`](crate::wire::Effect::Ready).
+#[derive(Serialize, Deserialize, Clone)]
+pub struct Readiness {
+    pub listens: Listens,
+    /// How many nanoseconds to wait once the program listens.
+    pub delay: u64,
+    /// After that, this must succeed too.
+    pub health_check: Option<HealthCheck>,
+}
+
+#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq)]
+pub enum Listens {
+    On(u16),
+    /// It may be a server or a worker, so it gets a moment to listen on any port.
+    Perhaps,
+}
+
+/// Times are in nanoseconds.
+#[derive(Serialize, Deserialize, Clone, Debug)]
+pub struct HealthCheck {
+    pub command: Vec<String>,
+    pub interval: u64,
+    pub timeout: u64,
+}
+
+impl Root {
+    /// Where the host has the original of a container's file, if anywhere.
+    pub fn origin(&self, path: &Path) -> Option<PathBuf> {
+        origin(&self.stable_path, &self.mounts, path)
+    }
+
+    /// The host's files and directories that it is made of.
+    pub fn host_paths(&self) -> impl Iterator<Item = &Path> {
+        let sources = self.mounts.iter().filter_map(|mount| mount.source.host_path());
+        sources.chain([&*self.image, &self.stable_path])
+    }
+}
+
+impl Source {
+    pub fn host_path(&self) -> Option<&Path> {
+        match self {
+            Self::Directory(path)
+            | Self::File(path)
+            | Self::Volume { initial: Initial::Image(path) | Initial::CopyOf(path), .. } => {
+                Some(path)
+            }
+            Self::Volume { .. } | Self::Text(_) | Self::Temporary => None,
+        }
+    }
+}
+
+fn origin(image: &Path, mounts: &[Mount], path: &Path) -> Option<PathBuf> {
+    let innermost = mounts.iter().rfind(|mount| path.starts_with(&mount.target));
+    let (base, prefix) = match innermost {
+        None => (image, Path::new("/")),
+        Some(mount) => (mount.source.host_path()?, &*mount.target),
+    };
+    Some(base.iter().chain(path.strip_prefix(prefix).ok()?).collect())
+}

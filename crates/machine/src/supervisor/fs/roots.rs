@@ -1,0 +1,295 @@
+//! The root directories of a machine's containers.
+//!
+//! The supervisor resolves its programs' absolute paths itself, so it changes its own root along
+//! with theirs. It goes back to the host's root to start a launcher, which needs the host's
+//! libraries, and to save files. Paths under `/proc/self/fd` work in every root.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use nix::mount::{MsFlags, mount};
+use rustix::process::{chroot, fchdir};
+
+use super::overlay::{Overlays, set_times};
+use super::sparse;
+use crate::container::{Mount, Root, Source, VOLUMES};
+use crate::supervisor::namespaces::{self, SHARED_MEMORY, TMP, bind};
+use crate::supervisor::tracee::procfs::fd_path;
+use crate::wire::{DISK, Setup};
+
+const DEVICES: [&str; 5] = ["null", "zero", "full", "random", "urandom"];
+const DEVICE_LINKS: [(&str, &str); 4] = [
+    ("/dev/fd", "/proc/self/fd"),
+    ("/dev/stdin", "/proc/self/fd/0"),
+    ("/dev/stdout", "/proc/self/fd/1"),
+    ("/dev/stderr", "/proc/self/fd/2"),
+];
+/// Where containers keep files that are not their data.
+const SCRATCH: [&str; 6] = ["/tmp", "/run", "/var/run", "/var/tmp", "/var/log", "/var/cache"];
+
+pub(crate) struct Roots {
+    host: File,
+    /// The machine's `/tmp`, which holds the disk.
+    tmp: File,
+    all: Vec<MountedRoot>,
+    /// The container whose root the supervisor is in.
+    current: Option<usize>,
+}
+
+struct MountedRoot {
+    mount_point: PathBuf,
+    directory: File,
+    /// The targets of its mounts are canonical.
+    definition: Root,
+}
+
+impl Roots {
+    /// The disk must exist.
+    pub(crate) fn mount(setup: &Setup, overlays: &mut Overlays) -> Result<Self> {
+        let mut roots =
+            Self { host: File::open("/")?, tmp: File::open(TMP)?, all: Vec::new(), current: None };
+        for root in &setup.roots {
+            let mounted = roots.mount_one(root, setup, overlays);
+            change_root(&roots.host)?;
+            roots.all.push(mounted?);
+        }
+        Ok(roots)
+    }
+
+    /// Moves the supervisor into a container's root, or back to the host's.
+    pub(crate) fn enter(&mut self, container: Option<usize>) -> io::Result<()> {
+        if std::mem::replace(&mut self.current, container) == container {
+            return Ok(());
+        }
+        change_root(container.map_or(&self.host, |index| &self.all[index].directory))
+    }
+
+    pub(crate) fn on_host<T>(&mut self, work: impl FnOnce() -> T) -> io::Result<T> {
+        let previous = self.current;
+        self.enter(None)?;
+        let result = work();
+        self.enter(previous).map(|()| result)
+    }
+
+    pub(crate) fn current(&self) -> Option<&Root> {
+        self.current.map(|index| &self.all[index].definition)
+    }
+
+    pub(crate) fn mount_point(&self, index: usize) -> &Path {
+        &self.all[index].mount_point
+    }
+
+    /// A path through which the host's root is reachable from any other.
+    pub(crate) fn host_root(&self) -> PathBuf {
+        fd_path(&self.host)
+    }
+
+    /// The path that a program's file has in the host's root.
+    pub(super) fn outer_path(&self, path: &Path) -> PathBuf {
+        match (self.current, path.strip_prefix("/")) {
+            (Some(index), Ok(relative)) => self.mount_point(index).join(relative),
+            _ => path.into(),
+        }
+    }
+
+    /// Where the host has the original of a program's file.
+    pub(super) fn origin(&self, path: &Path) -> Option<PathBuf> {
+        self.current().map_or(Some(path.into()), |root| root.origin(path))
+    }
+
+    /// A path to a file on the disk that crosses no mount point, as hard links and renames require.
+    pub(crate) fn on_disk(&self, path: &Path) -> PathBuf {
+        let Some(root) = self.current() else { return path.into() };
+        let in_volume = root.mounts.iter().rev().find_map(|mount| {
+            let Source::Volume { name, .. } = &mount.source else { return None };
+            Some(self.volume(name).join(path.strip_prefix(&mount.target).ok()?))
+        });
+        in_volume.unwrap_or_else(|| self.in_tmp(path))
+    }
+
+    pub(crate) fn is_scratch(&self, path: &Path) -> bool {
+        self.current().is_some_and(|root| {
+            let mut temporary = root.mounts.iter().filter(|it| it.source == Source::Temporary);
+            SCRATCH.iter().any(|directory| path.starts_with(directory))
+                || temporary.any(|mount| path.starts_with(&mount.target))
+        })
+    }
+
+    pub(crate) fn clear_temporary_mounts(&self) -> io::Result<()> {
+        let mounts = self.current().into_iter().flat_map(|root| &root.mounts);
+        for mount in mounts.filter(|mount| mount.source == Source::Temporary) {
+            for entry in fs::read_dir(&mount.target)? {
+                // This fails for the mount points inside it, which must stay.
+                _ = remove(&entry?.path());
+            }
+        }
+        Ok(())
+    }
+
+    fn in_tmp(&self, path: &Path) -> PathBuf {
+        path.strip_prefix(TMP).map_or(path.into(), |rest| fd_path(&self.tmp).join(rest))
+    }
+
+    fn volume(&self, name: &str) -> PathBuf {
+        self.in_tmp(Path::new(DISK)).join(VOLUMES).join(name)
+    }
+
+    /// Leaves the supervisor in the new root, where no symlink of the image can lead to the host.
+    fn mount_one(
+        &self,
+        root: &Root,
+        setup: &Setup,
+        overlays: &mut Overlays,
+    ) -> Result<MountedRoot> {
+        let open = |path: &Path| {
+            File::open(path).with_context(|| format!("failed to open {}", path.display()))
+        };
+        let sources = root.mounts.iter().map(|mount| source_of(mount, setup));
+        let sources: Vec<_> =
+            sources.map(|path| path.as_deref().map(open).transpose()).collect::<Result<_>>()?;
+        let mount_point = overlays.mount_root(open(&root.image)?, self.all.len())?;
+        let directory = File::open(&mount_point)?;
+        // Everything else is reached through /proc.
+        bind(Path::new("/proc"), &empty_directory(&mount_point.join("proc"))?)?;
+        change_root(&directory)?;
+        self.mount_system_files(setup)?;
+        let mut definition = root.clone();
+        for (mount, source) in definition.mounts.iter_mut().zip(sources) {
+            let target = mount.target.clone();
+            self.add_mount(mount, source, &mount_point, setup, overlays)
+                .with_context(|| format!("failed to mount {}", target.display()))?;
+        }
+        // A read-only mount may have needed mount points for later ones.
+        for mount in definition.mounts.iter().filter(|mount| mount.is_read_only) {
+            make_read_only(&mount.target)?;
+        }
+        Ok(MountedRoot { mount_point, directory, definition })
+    }
+
+    fn mount_system_files(&self, setup: &Setup) -> Result<()> {
+        let of_host = |path: &str| self.host_root().join(path.trim_start_matches('/'));
+        empty_directory(Path::new("/dev"))?;
+        for path in DEVICES.map(|name| format!("/dev/{name}")) {
+            File::create(&path)?;
+            bind(&of_host(&path), Path::new(&path))?;
+        }
+        for (link, target) in DEVICE_LINKS {
+            symlink(target, link)?;
+        }
+        for path in [SHARED_MEMORY, "/sys"] {
+            bind(&of_host(path), &empty_directory(Path::new(path))?)?;
+        }
+        if !Path::new(TMP).is_dir() {
+            fs::set_permissions(
+                empty_directory(Path::new(TMP))?,
+                PermissionsExt::from_mode(0o1777),
+            )?;
+        }
+        bind(&of_host(DISK), &empty_directory(Path::new(DISK))?)?;
+        fs::create_dir_all("/etc")?;
+        let hostname = ("/etc/hostname", format!("{}\n", setup.name()));
+        for (path, contents) in namespaces::resolver_files(setup).into_iter().chain([hostname]) {
+            replace_file(Path::new(path), &mut contents.as_bytes(), setup)?;
+        }
+        Ok(())
+    }
+
+    /// Also makes the mount's target canonical.
+    fn add_mount(
+        &self,
+        mount: &mut Mount,
+        source: Option<File>,
+        mount_point: &Path,
+        setup: &Setup,
+        overlays: &mut Overlays,
+    ) -> Result<()> {
+        let is_file = matches!(mount.source, Source::File(_) | Source::Text(_));
+        mount.target = prepare_target(&mount.target, is_file)?;
+        let target = &mount.target;
+        match (&mount.source, source) {
+            (Source::Volume { name, .. }, source) => {
+                let volume = self.volume(name);
+                create_volume(&volume, source.as_ref().map(fd_path))?;
+                bind(&volume, target)
+            }
+            (Source::Text(text), _) => Ok(replace_file(target, &mut text.as_bytes(), setup)?),
+            (Source::File(_), Some(mut file)) => {
+                replace_file(target, &mut file, setup)?;
+                // Other permissions depend on the user's umask.
+                let is_executable = file.metadata()?.permissions().mode() & 0o100 != 0;
+                let mode = if is_executable { 0o755 } else { 0o644 };
+                Ok(fs::set_permissions(target, PermissionsExt::from_mode(mode))?)
+            }
+            (Source::Directory(_), Some(directory)) => {
+                overlays.mount_in_root(directory, target, mount_point)
+            }
+            _ => namespaces::mount_new("tmpfs", target, "size=1g"),
+        }
+    }
+}
+
+/// A volume starts with what the setup has left in it, if anything.
+fn source_of(mount: &Mount, setup: &Setup) -> Option<PathBuf> {
+    if let (Source::Volume { name, .. }, Some(volumes)) = (&mount.source, &setup.volumes)
+        && volumes.join(name).is_dir()
+    {
+        return Some(volumes.join(name));
+    }
+    mount.source.host_path().map(Into::into)
+}
+
+fn create_volume(volume: &Path, initial: Option<PathBuf>) -> io::Result<()> {
+    if volume.exists() {
+        return Ok(());
+    }
+    volume.parent().map(fs::create_dir_all).transpose()?;
+    let Some(initial) = initial else { return fs::create_dir(volume) };
+    sparse::copy(&initial, volume)?;
+    fs::set_permissions(volume, fs::metadata(initial)?.permissions())
+}
+
+/// Creates the directories for a mount, and returns its canonical path.
+fn prepare_target(target: &Path, is_file: bool) -> io::Result<PathBuf> {
+    match (target.parent(), target.file_name()) {
+        (Some(parent), Some(name)) if is_file => Ok(prepare_target(parent, false)?.join(name)),
+        _ => fs::create_dir_all(target).and_then(|()| fs::canonicalize(target)),
+    }
+}
+
+fn replace_file(path: &Path, contents: &mut impl io::Read, setup: &Setup) -> io::Result<()> {
+    remove(path)?;
+    io::copy(contents, &mut File::create_new(path)?)?;
+    set_times(path, setup.date())
+}
+
+/// Replaces whatever the image has at a path.
+fn empty_directory(path: &Path) -> io::Result<PathBuf> {
+    remove(path)?;
+    fs::create_dir(path).map(|()| path.into())
+}
+
+fn remove(path: &Path) -> io::Result<()> {
+    match fs::symlink_metadata(path) {
+        Ok(file) if file.is_dir() => fs::remove_dir_all(path),
+        Ok(_) => fs::remove_file(path),
+        Err(_) => Ok(()),
+    }
+}
+
+pub(super) fn make_read_only(target: &Path) -> Result<()> {
+    bind(target, target)?;
+    // A user namespace may not clear the flags that the host has set.
+    let inherited = MsFlags::from_bits_truncate(rustix::fs::statvfs(target)?.f_flag.bits())
+        & (MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC);
+    let flags = MsFlags::MS_BIND | MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY | inherited;
+    mount(None::<&str>, target, None::<&str>, flags, None::<&str>)
+        .with_context(|| format!("failed to make {} read-only", target.display()))
+}
+
+fn change_root(directory: &File) -> io::Result<()> {
+    fchdir(directory)?;
+    Ok(chroot(".")?)
+}
