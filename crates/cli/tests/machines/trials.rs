@@ -89,6 +89,25 @@ fn a_job_must_be_finished_after_its_worker_crashes() {
 }
 
 #[test]
+fn a_job_that_is_given_up_or_never_crashed_is_not_stuck() {
+    let request = r#"{ post = "{app}/statement", json.name = "{unique}" }"#;
+    let gives_up =
+        "env.ON_START = \"update statements set status = 'dead' where status = 'running'\"";
+    for (name, setting, expected) in [
+        ("given-up", gives_up, "is lost if its worker crashes"),
+        (
+            "spared",
+            "survives = ['reset', 'disk-full']",
+            "a crash during the job of POST /statement",
+        ),
+    ] {
+        let here = club(name, &format!("{setting}\nenv.JOB = 'print_statements'{BANK}"), request);
+        let verdict = check_races(&here, TRIALS, 0, &[]).to_string();
+        assert!(verdict.contains(expected), "{verdict}");
+    }
+}
+
+#[test]
 fn a_failed_payment_must_not_be_recorded_as_done() {
     let here = club("unpaid", BANK, r#"{ post = "{app}/donation", json.name = "{unique}" }"#);
     check_broken_and_fixed(&here, &[["POST /donation", "RACE-SUCCESS", "swallowed error"]]);

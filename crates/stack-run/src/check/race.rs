@@ -186,7 +186,7 @@ impl Pattern {
     pub(crate) const STUCK_JOB: Self = Self {
         name: "stuck job",
         fix: "keep a job in durable storage until it is done, and hand it out again when its lease \
-              expires",
+              expires. If it has a lease of over ten minutes, shorten that for the test",
         lesson: "queues",
     };
     pub(crate) const POOL_DEADLOCK: Self = Self {

@@ -13,20 +13,21 @@ use splitbrain_stack_model::protocol::{CallClass, Flow};
 use splitbrain_stack_model::recipe::fault::FaultKind;
 
 use super::effects::{is_side_effect, must_not_repeat};
+use super::gaps::Gap;
 use super::points::{Cut, Moment, point_at};
 use super::trial::{A, Trial};
 use super::vary::walk;
 use crate::record::footprint::is_write;
 use crate::record::{Call, Record};
 
-/// The cuts that a request gets, and whether `survives` has ruled out any others. `undisturbed` is
+/// The cuts that a request gets, and the gaps that they leave. `undisturbed` is
 /// a trial that has sent it once.
 pub(crate) fn cuts(
     system: &System,
     record: &Record,
     request: &Request,
     undisturbed: &Trial,
-) -> (Vec<Cut>, bool) {
+) -> (Vec<Cut>, BTreeSet<Gap>) {
     let all = Vec::from_iter(undisturbed.calls.iter().map(|(id, _)| *id));
     let own = undisturbed.calls_of(Some(A));
     let effects = all.iter().map(|id| &record.calls[*id]).filter(|it| is_side_effect(system, it));
@@ -46,9 +47,18 @@ pub(crate) fn cuts(
     }
     places.shared_sort_by_key(|(moment, id, _)| (*moment, !is_write(&record.calls[*id])));
 
-    let count = places.len();
-    places.retain(|(moment, id, _)| is_survived(system, *moment, &record.calls[*id]));
-    let is_limited = places.len() < count;
+    let mut gaps = BTreeSet::new();
+    places.retain(|(moment, id, _)| {
+        let is_allowed = is_survived(system, *moment, &record.calls[*id]);
+        gaps.extend((!is_allowed).then_some(if *moment == Moment::Crash {
+            Gap::Crash
+        } else {
+            Gap::Cut
+        }));
+        is_allowed
+    });
+    let has_job = work.iter().any(|id| is_write(&record.calls[*id]));
+    gaps.extend((has_job && last_effect.is_none()).then_some(Gap::QuietJob));
     let cuts = places.into_iter().map(|(moment, id, sender)| {
         let point = match all.iter().position(|other| *other == id) {
             Some(position) => point_at(record, &all, position, sender),
@@ -56,7 +66,7 @@ pub(crate) fn cuts(
         };
         Cut { point, moment, once: once.clone(), has_key }
     });
-    (cuts.collect(), is_limited)
+    (cuts.collect(), gaps)
 }
 
 /// A moment, a call, and the side whose message is lost.

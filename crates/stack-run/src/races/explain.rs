@@ -8,13 +8,12 @@ use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::protocol::{CallClass, Effect, Resource};
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
-use splitbrain_stack_model::time::SECOND;
 
 use super::compare::{Difference, RESPONSES, status_text};
 use super::effects::SideEffect;
 use super::facts::FactKind;
 use super::points::Moment;
-use super::trial::{A, B, Trial};
+use super::trial::{A, B, RESUME_MINUTES, Trial};
 use crate::check::Failure;
 use crate::check::race::{Harm, Pattern, RACE_BURST, RACE_DATA, RACE_SUCCESS, Race, Store};
 use crate::record::footprint::{Footprint, is_redis, is_write, target};
@@ -73,10 +72,9 @@ fn sentence(
     let failed = trial.held.as_ref().map(|(_, call, _)| &record.calls[*call].kind.signature);
     let failed = failed.map(ToString::to_string).unwrap_or_default();
     if difference.id == RACE_SUCCESS && has_crashed(trial) {
-        let minutes = trial.waited / (60 * SECOND);
         return format!(
-            "when a worker crashes, the job that {request} has accepted is stuck: {minutes} \
-             minutes after the restart, its {failed} has not been sent"
+            "when a worker crashes, the job that {request} has accepted is stuck: \
+             {RESUME_MINUTES} minutes after the restart, its {failed} has not been sent"
         );
     }
     if difference.id == RACE_SUCCESS {

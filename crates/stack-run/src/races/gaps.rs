@@ -19,6 +19,9 @@ pub enum Gap {
     FullPool,
     DailyJob,
     Resume,
+    Crash,
+    QuietJob,
+    LateWork,
 }
 
 /// A gap stays open unless some other trial of the same request has closed it.
@@ -37,6 +40,10 @@ impl Gaps {
     pub(crate) fn merge(&mut self, other: Self) {
         self.open.extend(other.open);
         self.closed.extend(other.closed);
+    }
+
+    pub fn has_open(&self, gap: Gap) -> bool {
+        self.open.difference(&self.closed).any(|(open, _)| *open == gap)
     }
 
     /// One sentence for each kind of gap.
@@ -67,8 +74,17 @@ impl Gap {
             }
             Self::Retry => format!("failed calls of {requests}: the request could not be repeated"),
             Self::Resume => format!(
-                "whether the job of {requests} is resumed after a crash: the services poll too \
-                 often to wait for that"
+                "whether the job of {requests} is resumed after a crash: the trial could not wait \
+                 long enough. Use a shorter lease, or poll less often"
+            ),
+            Self::Crash => format!("a crash during the job of {requests}: `survives` rules it out"),
+            Self::QuietJob => format!(
+                "whether the job of {requests} is resumed after a crash: it has no side effect to \
+                 wait for"
+            ),
+            Self::LateWork => format!(
+                "failures around {requests}: it comes too long after its request. Raise `settle` \
+                 under [test]"
             ),
             Self::DailyJob => {
                 format!("{requests}: after one visit, no email or row was written every day")

@@ -5,20 +5,16 @@
 //! recorded the failure. After a 2xx, later reads must return what they do without the failure,
 //! and a job must be finished even if its worker crashes.
 
-use splitbrain_stack_model::time::SECOND;
-
 use super::compare::{Difference, References, contrast};
 use super::effects::SideEffect;
 use super::facts::{Fact, FactKind, Subject};
 use super::mask::{View, differing};
 use super::points::{Cut, Moment};
-use super::trial::{A, B, Reply, Schedule, Trial};
+use super::trial::{A, B, JobFate, Reply, Schedule, Trial};
 use crate::check::race::{RACE_RETRY, RACE_SUCCESS};
 
 const ONCE: Schedule = Schedule::Only([true, false]);
 const WITHOUT_FAULT: &str = "undisturbed";
-/// A queue may need this long to notice that a job's worker is gone.
-pub(crate) const RESUME_MIN: u64 = 120 * SECOND;
 
 impl References {
     pub(super) fn compare_cut(&self, trial: &Trial, cut: &Cut) -> Option<Difference> {
@@ -54,7 +50,7 @@ impl References {
         if cut.moment == Moment::Crash {
             let (_, effect) = lost.find(|(kind, _)| *kind == FactKind::Called)?;
             let text = format!("the {effect} of {name} is lost if its worker crashes");
-            return (trial.waited >= RESUME_MIN).then_some(text);
+            return (trial.job != Some(JobFate::Unknown)).then_some(text);
         }
         if trial.has_succeeded(B) {
             let (_, effect) = lost.find(|(kind, _)| *kind == FactKind::Called)?;
@@ -92,6 +88,8 @@ impl References {
         let is_avoidable = match cut.moment {
             Moment::Acceptance => false,
             Moment::Response => cut.has_key,
+            // Another job may have been between its email and recording it.
+            Moment::Crash if trial.has_interrupted_more => false,
             _ => cut.has_key || !is_like_two_requests,
         };
         let mut subjects = repetitions(&actual, &once);
@@ -132,16 +130,28 @@ impl References {
     /// A job that never made its last call, and has left the data unfinished without saying why.
     fn abandoned_job(&self, trial: &Trial) -> Option<Difference> {
         let usual = self.undisturbed().next()?;
-        let failures = |trial: &Trial| trial.facts.iter().filter(|it| it.records_failure()).count();
+        // Only a new row counts, because claiming a job may already set a field such as `failures`.
+        let failures = |trial: &Trial| {
+            let new_rows = trial.facts.iter().filter(|fact| fact.subject.0 == FactKind::Inserted);
+            new_rows
+                .filter(|row| row.records_failure() && !usual.has_fact_about(&row.subject))
+                .count()
+        };
         let is_accepted = trial.has_succeeded(A) && trial.replies[B].is_none();
-        if !is_accepted || trial.waited < RESUME_MIN || failures(trial) > failures(usual) {
+        if !is_accepted || trial.job != Some(JobFate::Abandoned) || failures(trial) > 0 {
             return None;
         }
         let (actual, once) = self.with_once(trial)?;
-        // The restart may have ended the user's session.
-        let can_read = trial.reads.values().all(Reply::is_success);
+        // A restart and a long wait have effects of their own, such as an expired session. So only
+        // the job's own tables count, and reads only if there are none.
+        let tables = Vec::from_iter(usual.facts.iter().filter(|fact| fact.is_row()));
+        let can_read = tables.is_empty() && trial.reads.values().all(Reply::is_success);
         let mut subjects = Vec::from_iter(differing(&actual, &once));
-        subjects.retain(|(kind, _)| *kind != FactKind::Read || can_read);
+        subjects.retain(|(kind, name)| match kind {
+            FactKind::Read => can_read,
+            FactKind::Called => true,
+            _ => tables.iter().any(|row| row.subject.1 == *name),
+        });
         let is_call = |(kind, _): &Subject| *kind == FactKind::Called;
         if !subjects.iter().any(is_call) || subjects.iter().all(is_call) {
             return None;

@@ -1,6 +1,6 @@
 //! The tables that trials compare, and the SQL that reads, saves and restores them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use serde_json::Value;
@@ -35,6 +35,8 @@ pub struct Table {
     pub(crate) initial: Lines,
     /// Whether it has changed without being named in a statement, as through a trigger.
     pub(crate) has_hidden_writes: bool,
+    /// The columns that change while nobody uses the system, such as the minute of a job's last run.
+    ticking_columns: BTreeSet<String>,
 }
 
 struct Column {
@@ -84,6 +86,7 @@ pub fn parse(system: &System, database: ProgramId, dialect: Dialect, printed: &s
             rows: Lines::default(),
             initial: Lines::default(),
             has_hidden_writes: false,
+            ticking_columns: BTreeSet::new(),
         });
         let (is_key, is_generated) = (is_key == 1, is_generated == 1);
         table.columns.push(Column { name, sql, kind, is_key, is_generated });
@@ -198,6 +201,7 @@ impl Table {
                 key.filter_map(|it| Some((it.name.clone(), row.get(&it.name)?.clone()))),
             );
             row.retain(|column, _| !system.races.ignores(&format!("{}.{column}", self.name)));
+            row.retain(|column, _| !self.ticking_columns.contains(column));
             (key, row)
         };
         // Without a primary key, the old and new rows are matched in sorted order.
@@ -218,6 +222,22 @@ impl Table {
             old.values().flatten().map(|it| Fact::new(FactKind::Deleted, &self.name, it, ids)),
         );
         facts
+    }
+
+    /// `before` are its rows from before a time without requests. A timer may also finish work that
+    /// the setup has left, so only the numbers of a single row count.
+    pub(crate) fn find_ticking_columns(&mut self, before: &Lines) {
+        let (old, new) = (without(before, &self.rows), without(&self.rows, before));
+        let ([old], [new]) = (&old[..], &new[..]) else { return };
+        let (old, new) = (self.row(old), self.row(new));
+        let is_same_row = self
+            .columns
+            .iter()
+            .all(|column| !column.is_key || old.get(&column.name) == new.get(&column.name));
+        let has_ticked =
+            |(column, value): &(String, Value)| value.is_number() && old.get(column) != Some(value);
+        let columns = new.into_iter().filter(has_ticked).map(|(column, _)| column);
+        self.ticking_columns.extend(columns.filter(|_| is_same_row));
     }
 
     fn row(&self, line: &str) -> Row {

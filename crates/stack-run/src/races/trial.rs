@@ -10,7 +10,7 @@ use splitbrain_stack_model::ids::{CallId, ProgramId};
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Suspect};
 
-use super::facts::Fact;
+use super::facts::{Fact, Subject};
 use super::gaps::Gaps;
 use super::points::{self, Cut, Point};
 use crate::check::race::{Harm, RACE_ERROR};
@@ -74,14 +74,30 @@ pub struct Trial {
     /// The side and call that were held or cut, and when.
     pub(crate) held: Option<(usize, CallId, Range<u64>)>,
     pub(crate) cut: Option<Cut>,
-    /// How long it waited in vain for a worker to resume its job after a crash.
-    pub(crate) waited: u64,
+    /// What became of the job, if its worker was crashed.
+    pub(crate) job: Option<JobFate>,
+    /// Whether the worker was in the middle of other work at that crash.
+    pub(crate) has_interrupted_more: bool,
     pub entries: Range<usize>,
     /// Its position among all trials of the run.
     pub number: u64,
     /// Whether it started from rewound data, instead of from new users.
     pub(crate) is_rewound: bool,
 }
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum JobFate {
+    Resumed,
+    /// Its call was not made again, but a service has changed its data since, as if to give up.
+    Handled,
+    /// Nothing has touched it in [`RESUME_MINUTES`].
+    Abandoned,
+    /// The services make too many calls to wait that long.
+    Unknown,
+}
+
+/// How long a queue may take to notice that a job's worker is gone.
+pub(crate) const RESUME_MINUTES: u64 = 10;
 
 /// A suspect, as the trials have seen it.
 #[derive(Clone)]
@@ -260,6 +276,10 @@ impl Reply {
 impl Trial {
     pub fn has_succeeded(&self, side: usize) -> bool {
         self.replies[side].as_ref().is_some_and(Reply::is_success)
+    }
+
+    pub(super) fn has_fact_about(&self, subject: &Subject) -> bool {
+        self.facts.iter().any(|fact| fact.subject == *subject)
     }
 
     pub(crate) fn is_throttled(&self) -> bool {

@@ -109,7 +109,8 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     status.set("");
     let mut verdict = verdict.or_else(|halt| halted(halt, &system, &session))?;
     (verdict.time, verdict.is_brief) = (begin.elapsed(), !options.is_verbose);
-    verdict.warnings.extend(early.reminder().map(|text| (Verdict::INTERRUPTED, text)));
+    let reminder = early.reminder().filter(|_| stop.load(std::sync::atomic::Ordering::Relaxed));
+    verdict.warnings.extend(reminder.map(|text| (Verdict::INTERRUPTED, text)));
     let run = save_all(&mut verdict, &early, &setup_logs, &session);
     let status = print(&verdict, run.as_deref(), &session)?;
     if let Some(path) = &options.junit {

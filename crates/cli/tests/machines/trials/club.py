@@ -123,6 +123,9 @@ def post_statement(_, name):
 def print_statements():
     """Nobody picks up a job again that was running during a crash."""
     unfinished = "status <> 'done'" if FIXED else "status = 'queued'"
+    if on_start := os.environ.get("ON_START"):
+        with database() as sql:
+            sql(on_start)
     while True:
         time.sleep(1)
         with suppress(OSError, sqlite3.Error), database() as sql:

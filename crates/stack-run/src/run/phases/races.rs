@@ -26,9 +26,13 @@ mod trial;
 mod users;
 
 use driver::Driver;
+use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::recipe::pair::RaceRun;
 
+use crate::races::effects::is_side_effect;
+use crate::races::gaps::Gap;
 use crate::races::trial::Trials;
+use crate::record::Call;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
@@ -46,5 +50,22 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
         Err(Halt::Error(why, _)) => driver.totals.break_off(&why),
         Err(Halt::Failed(failure)) => driver.totals.break_off(&failure.finding.sentence),
     }
+    note_stub_calls(&mut driver);
     Ok(driver.totals)
+}
+
+/// The trials last much longer than a run, so they also see the calls of slow jobs.
+fn note_stub_calls(driver: &mut Driver<'_, '_>) {
+    let (system, record) = (driver.run.system, &driver.run.world.record);
+    driver.totals.called_stubs.extend(record.called_stubs(system));
+    if driver.run.recipe.races != RaceRun::AllPairs || !driver.totals.days.is_empty() {
+        return;
+    }
+    let facts = driver.steps.iter().flat_map(|step| step.facts.iter().flatten());
+    let expected = set_of(facts.map(|fact| &fact.subject.1));
+    let is_late = |call: &&Call| call.parent.is_none() && system.program(call.from).is_service();
+    let effects = record.calls.iter().filter(is_late).filter(|call| is_side_effect(system, call));
+    for name in set_of(effects.map(|call| call.kind.signature.to_string())) {
+        driver.totals.gaps.note(Gap::LateWork, &name, expected.contains(&name));
+    }
 }

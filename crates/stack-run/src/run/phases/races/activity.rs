@@ -70,6 +70,10 @@ impl Activity {
             && (finds_something(call) || !self.idle.contains(&key(false)))
     }
 
+    pub(super) fn changes_something(&self, write: &Call) -> bool {
+        self.is_work(write) && finds_something(write)
+    }
+
     /// How long it may take for a timer to notice new work.
     pub(super) fn longest_period(&self) -> u64 {
         self.periods.values().max().map_or(0, |it| it + BRIEF).max(self.unseen_period)

@@ -17,9 +17,9 @@ use crate::races::cuts::cuts;
 use crate::races::explain::{conflict, stands_alone};
 use crate::races::facts::{Fact, FactKind, shape};
 use crate::races::gaps::Gap;
-use crate::races::retries::RESUME_MIN;
+use crate::races::points::Moment;
 use crate::races::sharing::shares_data;
-use crate::races::trial::{A, B, Schedule, Trial};
+use crate::races::trial::{A, B, JobFate, Schedule, Trial};
 use crate::run::coordinator::Experiment;
 use crate::run::monitor::TrialNews;
 use crate::run::result::Halt;
@@ -136,9 +136,11 @@ impl PairTest {
     fn plan_cuts(&mut self, driver: &mut Driver<'_, '_>) {
         let step = &driver.steps[self.pair.steps[A]];
         let (_, undisturbed) = &self.references.trials[1];
-        let (cuts, is_limited) =
+        let (cuts, gaps) =
             cuts(driver.run.system, &driver.run.world.record, &step.request, undisturbed);
-        driver.totals.gaps.note(Gap::Cut, &step.name, !is_limited);
+        for gap in [Gap::Cut, Gap::Crash, Gap::QuietJob] {
+            driver.totals.gaps.note(gap, &step.name, !gaps.contains(&gap));
+        }
         self.schedules =
             cuts.into_iter().map(|cut| Schedule::Fail(cut.into())).enumerate().collect();
     }
@@ -356,6 +358,10 @@ impl PairTest {
             return Ok(None);
         };
         let Some((again, repeated)) = self.repeat(driver, schedule, trial, &first)? else {
+            // The job may have come back during the repetition, after a longer lease.
+            if trial.job == Some(JobFate::Abandoned) {
+                driver.totals.gaps.note(Gap::Resume, &driver.steps[self.pair.steps[A]].name, false);
+            }
             return Ok(None);
         };
         if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
@@ -412,9 +418,10 @@ impl PairTest {
         let Driver { steps, totals, .. } = driver;
         let name = &steps[self.pair.steps[A]].name;
         totals.notes.extend(self.references.warning(trial, name));
-        if trial.waited > 0 {
-            totals.gaps.note(Gap::Resume, name, trial.waited >= RESUME_MIN);
-        } else if trial.cut.is_some() && trial.held.is_some() && trial.has_succeeded(A) {
+        let is_in_request = trial.cut.as_ref().is_some_and(|cut| cut.moment != Moment::Background);
+        if let Some(fate) = trial.job {
+            totals.gaps.note(Gap::Resume, name, fate != JobFate::Unknown);
+        } else if is_in_request && trial.held.is_some() && trial.has_succeeded(A) {
             let is_page = trial.replies[A].as_ref().is_some_and(|reply| reply.is_page);
             totals.gaps.note(Gap::ReadBack, name, !is_page && !trial.reads.is_empty());
         }

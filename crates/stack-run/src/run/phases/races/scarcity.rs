@@ -1,6 +1,6 @@
 //! Finds the starts from which only one of a pair's two requests should succeed.
 
-use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
+use splitbrain_stack_model::recipe::pair::{Limit, Pair, PairKind, Start};
 
 use super::driver::Driver;
 use super::trial::{REPEATS_MAX, TrialRun};
@@ -19,6 +19,7 @@ struct Clues {
     /// Whether it adds a row to a table that it has read.
     checks_its_table: bool,
     has_rows: bool,
+    uses_sqlite: bool,
 }
 
 impl Clues {
@@ -35,6 +36,7 @@ impl Clues {
             counts_rows: reads.iter().any(|call| call.text.to_lowercase().contains("count(")),
             checks_its_table: inserts.any(|fact| uses_sqlite || tables.contains(&fact.subject.1)),
             has_rows: serial.facts.iter().any(Fact::is_row),
+            uses_sqlite,
         }
     }
 }
@@ -48,25 +50,28 @@ pub(super) fn starts(
     let step = &driver.steps[pair.steps[A]];
     let name = step.name.clone();
     let counters = plan::counters(&driver.database.tables, step, &serial.facts);
-    if !counters.is_empty() {
-        driver.totals.gaps.note(Gap::Limit, &name, true);
-        return Ok(counters.into_iter().map(Start::LastOne).collect());
-    }
     let is_page_view = step.request.method == "GET" && step.webhook.is_none();
-    if step.request.is_once || is_page_view {
-        return Ok(Vec::new());
+    let is_single = step.request.is_once || is_page_view;
+    let clues = Clues::of(driver, serial);
+    let has_counters = !counters.is_empty();
+    let last_ones = Vec::from_iter(counters.into_iter().map(Start::LastOne));
+    if has_counters && (!clues.uses_sqlite || has_effect(driver, pair, serial, &last_ones)?) {
+        driver.totals.gaps.note(Gap::Limit, &name, true);
+        return Ok(last_ones);
+    }
+    if is_single {
+        return Ok(last_ones);
     }
 
-    let clues = Clues::of(driver, serial);
     let may_count = clues.checks_its_table || !clues.has_rows;
     let mut places = limits::places(&driver.steps, &driver.database.tables, pair);
     places.retain(|_| may_count && driver.run.recipe.behavior().has_further_trials);
-    let mut starts = Vec::new();
+    let mut starts = last_ones;
     let mut is_reached = false;
     for place in &places {
-        if let Some((value, room)) =
-            limits::search(|value| probe(driver, pair, serial, place, value))?
-        {
+        if let Some((value, room)) = limits::search(|value| {
+            probe(driver, pair, serial, Start::Lowered(Limit { place: place.clone(), value }))
+        })? {
             is_reached |= room == Room::One;
             starts.push(Start::Lowered(Limit { place: place.clone(), value }));
         }
@@ -85,21 +90,38 @@ pub(super) fn starts(
         is_reached = accepted.is_some();
         starts.extend(accepted.map(|count| repeated(count - 1)));
     }
-    if is_reached || clues.counts_rows && clues.checks_its_table || !places.is_empty() {
+    if is_reached
+        || has_counters
+        || clues.counts_rows && clues.checks_its_table
+        || !places.is_empty()
+    {
         driver.totals.gaps.note(Gap::Limit, &name, is_reached);
     }
     Ok(starts)
 }
 
-/// Sends both requests in a row, with a limit set to this value.
+/// Changing a SQLite database takes a restart, at which a service may compute its counters anew.
+fn has_effect(
+    driver: &mut Driver<'_, '_>,
+    pair: &Pair,
+    serial: &Trial,
+    starts: &[Start],
+) -> Result<bool, Halt> {
+    for start in starts {
+        if probe(driver, pair, serial, start.clone())? != Room::More {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Sends both requests in a row, from this start.
 fn probe(
     driver: &mut Driver<'_, '_>,
     pair: &Pair,
     serial: &Trial,
-    place: &LimitPlace,
-    value: u64,
+    start: Start,
 ) -> Result<Room, Halt> {
-    let start = Start::Lowered(Limit { place: place.clone(), value });
     let pair = Pair { start, ..pair.clone() };
     let trial = TrialRun::prepare(driver, &pair, false)?.run(&Schedule::Serial(A))?.trial;
     let is_accepted = |side: usize| {

@@ -48,6 +48,12 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
         driver.run.world.report_file_operations();
     }
     driver.activity.learn(driver.run)?;
+    if driver.run.recipe.behavior().has_further_trials {
+        driver.database.snapshot(driver.run, false)?;
+        for table in driver.database.tables.iter_mut().filter(|table| table.is_compared) {
+            table.find_ticking_columns(&table.initial.clone());
+        }
+    }
     let clients =
         Vec::from_iter(system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client));
     for &(client, program) in &clients {

@@ -7,7 +7,8 @@ use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::{OVER_A_SECOND, TrialRun};
 use crate::races::points::{Cut, Moment, Point};
-use crate::races::trial::{A, B, Schedule};
+use crate::races::trial::{A, B, JobFate, RESUME_MINUTES, Schedule};
+use crate::record::footprint::{is_write, target};
 use crate::record::{Call, CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
 use crate::run::coordinator::Run;
@@ -19,9 +20,8 @@ use crate::run::world::Impairment;
 /// A hold has to stay far below a service's timeouts. Only a slow worker needs the longer one.
 const HOLD_MAX: u64 = 200 * MS;
 const WORKER_HOLD_MAX: u64 = 6 * SECOND;
-/// How long a trial waits for a job to be resumed after a crash, and for how many polls.
-const RESUME_MAX: u64 = 600 * SECOND;
-const RESUME_CALLS_MAX: usize = 3_000;
+/// The most calls during the wait for a job to be resumed after a crash.
+const RESUME_CALLS_MAX: usize = 50_000;
 
 fn has_response(run: &Run<'_>, id: Option<ConnectionId>) -> bool {
     id.is_none_or(|it| run.world.requests.get(it).response.is_some())
@@ -226,28 +226,43 @@ impl TrialRun<'_, '_, '_> {
 
     /// Restarts the worker at this call, and waits for it to make the call again.
     fn crash(&mut self, point: &Point) -> Result<(), Halt> {
+        let start = self.driver.run.world.record.calls.len();
         let id = self.start_until_caught(A, point, Action::Crash)?;
         let first = self.driver.run.world.record.calls.len();
         self.release();
-        if self.trial.held.is_none() {
-            return self.finish(A, id);
-        }
+        let Some((_, trapped, _)) = self.trial.held else { return self.finish(A, id) };
+        let earlier = Vec::from_iter(service_calls(self.driver.run, start));
+        let written = earlier.iter().filter(|(_, call)| is_write(call));
+        let job_data = set_of(written.map(|(_, call)| (call.kind.to, target(call).to_owned())));
+        let crashed_at = self.driver.run.world.record.calls[trapped].sent;
+        self.trial.has_interrupted_more = earlier.iter().any(|(other, call)| {
+            let is_pending = call.ended.is_none_or(|end| end > crashed_at) && !call.is_blocking;
+            *other != trapped && call.kind.from == point.kind.from && is_pending
+        });
         self.driver.restart(&[point.kind.from])?;
         self.finish(A, id)?;
 
-        let run = &mut *self.driver.run;
-        let restarted = run.world.now();
-        let is_resumed =
-            |run: &Run<'_>| service_calls(run, first).any(|(_, call)| call.kind == point.kind);
-        while !is_resumed(run) {
-            let waited = run.world.now() - restarted;
-            if waited >= RESUME_MAX || run.world.record.calls.len() > first + RESUME_CALLS_MAX {
-                self.trial.waited = waited;
+        let Driver { run, activity, .. } = &mut *self.driver;
+        let deadline = run.world.after(RESUME_MINUTES * 60 * SECOND);
+        let calls_max = run.world.record.calls.len() + RESUME_CALLS_MAX;
+        while !service_calls(run, first).any(|(_, call)| call.kind == point.kind) {
+            let is_over = run.world.now() >= deadline;
+            if is_over || run.world.record.calls.len() > calls_max {
+                let is_handled = service_calls(run, first).any(|(_, call)| {
+                    let is_about_job = job_data.contains(&(call.kind.to, target(call).into()));
+                    is_about_job && is_write(call) && activity.changes_something(call)
+                });
+                self.trial.job = Some(match (is_handled, is_over) {
+                    (true, _) => JobFate::Handled,
+                    (false, true) => JobFate::Abandoned,
+                    (false, false) => JobFate::Unknown,
+                });
                 return Ok(());
             }
             run.advance(5 * SECOND)?;
         }
-        self.driver.activity.settle(self.driver.run, LONG_WAIT)
+        self.trial.job = Some(JobFate::Resumed);
+        activity.settle(run, LONG_WAIT)
     }
 
     fn start_until_caught(
