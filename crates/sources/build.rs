@@ -15,7 +15,7 @@ const LIBRARY: [&str; 8] =
 const LINKED: [&str; 4] = ["interrupt", "maelstrom", "process", "queue"];
 /// The packages of single topics, and the one whose Raft is given in an exercise.
 const TOPICS: [&str; 6] = ["algorithms", "bitcoin", "computing", "network", "replicas", "systems"];
-const OTHERS: [&str; 22] = [
+const OTHERS: [&str; 23] = [
     "appendices",
     "builder",
     "check",
@@ -25,6 +25,7 @@ const OTHERS: [&str; 22] = [
     "first",
     "formats",
     "gateway",
+    "images",
     "linked",
     "machine",
     "own",

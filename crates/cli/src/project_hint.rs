@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::options::stack::is_system_file;
+use crate::options::stack::{is_compose_file, is_system_file};
 
 /// Advice for a command line that failed.
 pub(crate) fn after_error(words: &[String]) -> Option<String> {
@@ -32,6 +32,7 @@ fn wrong_file(words: &[String]) -> Option<String> {
         |word: &String| ["-w", "--workload", "--bin"].iter().any(|it| word.starts_with(it));
     if !["sim", "chaos"].contains(&command.as_str())
         || words.iter().any(names_a_program)
+        || command == "sim" && is_compose_file(argument)
         || !is_project_file(argument)
     {
         return None;

@@ -4,8 +4,9 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, ensure};
 use splitbrain_builder::Program;
+use splitbrain_core::Validity;
 use splitbrain_course::commands::build_service;
 use splitbrain_interrupt::Interrupt;
 use splitbrain_runner::replay::Replay;
@@ -13,13 +14,13 @@ use splitbrain_stack::campaign::{self, Request};
 use splitbrain_stack::{
     Budget, FaultKind, Options, RacePart, Races, ReplayAction, ReplayOptions, parse_injection,
 };
-use splitbrain_stack_init::{ClientOptions, ClientSource};
+use splitbrain_stack_init::{ClientOptions, ClientSource, Programs};
 
 use crate::compiled;
 use crate::nodes::QUEUE;
 use crate::options::init::NewClient;
 use crate::options::replay::SystemReplay;
-use crate::options::stack::{Campaign, Common, Stack};
+use crate::options::stack::{Campaign, Common, Stack, is_compose_file};
 
 /// The most seeds that `sim` uses without an option.
 const SEEDS: std::ops::Range<u64> = 0..40;
@@ -27,17 +28,47 @@ const SEEDS: std::ops::Range<u64> = 0..40;
 const INJECT_SEEDS: std::ops::Range<u64> = 0..5;
 
 pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
-    let NewClient { record, har, openapi, secret, client, machine, port, origin, real_time } =
+    let NewClient { record, har, openapi, secret, client, machine, port, origin, real_time, host } =
         asked;
+    let programs = if host { Programs::Host } else { Programs::Auto };
     let source = match (har, openapi) {
         (Some(file), _) => ClientSource::Har { file, origin },
         (_, Some(path)) => ClientSource::OpenApi(path),
         _ if record => ClientSource::Record { port },
-        _ if secret.is_empty() => return splitbrain_stack_init::init(file),
+        _ if secret.is_empty() => return draft(file, &programs),
         _ => return splitbrain_stack_init::move_secrets(file, client.as_deref(), &secret),
     };
     let options = ClientOptions { source, client, machine, is_real: real_time, secrets: secret };
-    splitbrain_stack_init::init_client(file, options, Interrupt::on_signals()?.flag())
+    add_client(file, &programs, options)
+}
+
+/// For `sim compose.yaml`: tests the `system.toml` next to it, or else drafts one.
+fn test_compose(mut options: Options) -> Result<u8> {
+    let name = options.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    ensure!(options.file.is_file(), "{} does not exist", options.file.display());
+    options.file.set_file_name("system.toml");
+    let file = options.file.display();
+    if !options.file.exists() {
+        // Nothing has been tested yet, so this must not look like a pass.
+        return draft(&options.file, &Programs::Compose(name))
+            .map(|_| Validity::Unknown.exit_status());
+    }
+    let text = splitbrain_runner::read_text(&options.file)?;
+    let is_listed =
+        text.lines().any(|line| line.contains(&name) && !line.trim_start().starts_with('#'));
+    ensure!(
+        is_listed,
+        "{file} does not use {name}; run 'splitbrain sim {file}', or set `compose` in it"
+    );
+    splitbrain_stack::test(&options, Interrupt::on_signals()?.flag())
+}
+
+fn draft(file: &Path, programs: &Programs) -> Result<u8> {
+    splitbrain_stack_init::init(file, programs, |options| add_client(file, programs, options))
+}
+
+fn add_client(file: &Path, programs: &Programs, options: ClientOptions) -> Result<u8> {
+    splitbrain_stack_init::init_client(file, programs, options, Interrupt::on_signals()?.flag())
 }
 
 pub(crate) fn test(asked: &Stack) -> Result<u8> {
@@ -53,7 +84,11 @@ pub(crate) fn test(asked: &Stack) -> Result<u8> {
             Interrupt::on_signals()?.flag(),
         );
     }
-    splitbrain_stack::test(&options(asked)?, Interrupt::on_signals()?.flag())
+    let options = options(asked)?;
+    if is_compose_file(&options.file.to_string_lossy()) {
+        return test_compose(options);
+    }
+    splitbrain_stack::test(&options, Interrupt::on_signals()?.flag())
 }
 
 pub(crate) fn replay(run: &Path, options: &Replay, asked: SystemReplay) -> Result<u8> {

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 
 use splitbrain_course::commands as course;
 
-use crate::options::stack::is_system_file;
+use crate::options::stack::{is_compose_file, is_system_file};
 
 /// Takes the arguments after the name of the program.
 pub(crate) fn qualified(arguments: Vec<OsString>) -> Vec<OsString> {
@@ -32,8 +32,10 @@ pub(crate) fn lossy(arguments: &[OsString]) -> Vec<String> {
 fn names_a_system(words: &[String]) -> bool {
     let Some(command) = words.first() else { return false };
     let own_words = || words.iter().take_while(|word| *word != "--");
+    let names_compose_file =
+        command == "sim" && words.get(1).is_some_and(|word| is_compose_file(word));
     ["sim", "chaos", "campaign"].contains(&command.as_str())
-        && own_words().any(|word| is_system_file(word))
+        && (own_words().any(|word| is_system_file(word)) || names_compose_file)
         && !own_words().any(|word| word.starts_with("--bin"))
 }
 

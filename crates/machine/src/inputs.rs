@@ -95,7 +95,9 @@ impl Stamp {
 impl FileVersion {
     fn of(path: &Path, file: &fs::Metadata) -> Self {
         let stamp = Stamp::of(file);
-        let content = if let Some(source) = pyc::source_of_installed(path) {
+        // An image's symlink may lead to another file when it is followed outside its container.
+        let source = pyc::source_of_installed(path).filter(|source| !source.is_symlink());
+        let content = if let Some(source) = source {
             Content::Bytecode { is_current: pyc::is_current(path, &source) }
         } else if file.len() <= CHECKSUM_BYTES_MAX {
             checksum(path).map_or(Content::Unknown(stamp), Content::Checksum)

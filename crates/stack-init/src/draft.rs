@@ -339,6 +339,11 @@ impl<'a> Writer<'a> {
             self.document.set("run", migrations::create_databases(server));
             self.rows.push((name, Vec::from_iter(server.other_databases.clone()).join(", ")));
         }
+        if let Some(command) = migrations::create_extension(server) {
+            let name = self.step("extension");
+            self.document.set("run", command);
+            self.rows.push((name, server.service.image_name().into()));
+        }
         if !sql.is_empty() {
             let name = self.step("schema");
             self.document.set("run", migrations::load(self.project, server, &sql));
@@ -402,7 +407,7 @@ impl<'a> Writer<'a> {
     }
 
     fn guess_schema(&mut self, server: &Server) {
-        let files = migrations::sql_files(self.project);
+        let files = migrations::sql_files(self.project, server);
         if files.is_empty() || !migrations::init_scripts(self.project, server).is_empty() {
             return;
         }

@@ -1,8 +1,8 @@
 //! `splitbrain init system.toml`: drafts the file from a project's own configuration.
 //!
 //! A project already says how to run it, in its Compose file, Dockerfile, Procfile or manifest.
-//! Those files describe containers, whereas splitbrain runs programs directly on the host,
-//! so images become presets, container paths become project paths, and addresses become
+//! With Docker or Podman, `containers` simply points to the Compose file. Otherwise the programs
+//! run on the host, so images become presets, container paths become project paths, and addresses become
 //! placeholders. Whatever has no translation becomes a TODO, and a convention that fills a gap is
 //! marked as a guess. Drafting executes nothing in the project.
 //!
@@ -17,6 +17,7 @@
 )]
 
 mod client;
+mod containers;
 mod document;
 mod draft;
 mod files;
@@ -24,6 +25,7 @@ mod project;
 #[cfg(test)]
 mod tests;
 
+use std::io::IsTerminal;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
@@ -33,17 +35,79 @@ use splitbrain_stack_run::output::write_out;
 
 pub use client::visit::{ClientOptions, ClientSource, move_secrets, serve};
 use client::{har, openapi, visit};
+use containers::ComposeDraft;
 use files::Changes;
-use project::Project;
+use project::{Project, compose};
 
-/// Drafts `file` from the project in its directory, or writes a template if there is no project.
-pub fn init(file: &Path) -> Result<u8> {
+/// What a draft should run.
+pub enum Programs {
+    /// The project's Compose file if this computer can run it, and otherwise the host's programs.
+    Auto,
+    Host,
+    /// This Compose file, which is next to the draft.
+    Compose(String),
+}
+
+/// Drafts `file`. If it runs a Compose file, also offers to `record` a visit.
+pub fn init(
+    file: &Path,
+    programs: &Programs,
+    record: impl FnOnce(ClientOptions) -> Result<u8>,
+) -> Result<u8> {
+    if !draft_file(file, programs)? {
+        return Ok(0);
+    }
+    let name = file.display().to_string();
+    if !confirm("\nRecord a visit now? Your app starts, and you use it once in a browser. [Y/n] ")?
+    {
+        return write_out(&ComposeDraft::next_steps(&name)).map(|()| 0).map_err(Into::into);
+    }
+    let source = ClientSource::Record { port: None };
+    let options =
+        ClientOptions { source, client: None, machine: None, is_real: false, secrets: Vec::new() };
+    record(options)
+}
+
+/// Returns false without asking if nobody is there to answer.
+fn confirm(question: &str) -> Result<bool> {
+    if !std::io::stdin().is_terminal() || !std::io::stdout().is_terminal() {
+        return Ok(false);
+    }
+    write_out(question)?;
+    let mut answer = String::new();
+    let has_answer = std::io::stdin().read_line(&mut answer)? > 0;
+    Ok(has_answer && !answer.trim().to_lowercase().starts_with('n'))
+}
+
+/// Returns whether the new file runs a Compose file.
+fn draft_file(file: &Path, programs: &Programs) -> Result<bool> {
     let name = file.display();
     ensure!(file.symlink_metadata().is_err(), "{name} already exists; choose another name");
     let directory = file.parent().filter(|it| *it != Path::new("")).unwrap_or(Path::new("."));
-    let mut draft = Project::open(directory)
-        .and_then(|project| draft::of(&project))
-        .with_context(|| format!("failed to create {name}"))?;
+    let failed = || format!("failed to create {name}");
+    let project = Project::open(directory).with_context(failed)?;
+    let compose_files = match programs {
+        Programs::Auto => compose::files(&project, None),
+        Programs::Compose(first) => compose::files(&project, Some(first)),
+        Programs::Host => Vec::new(),
+    };
+    let draft = containers::draft(directory, compose_files);
+    let Some(draft) =
+        draft.with_context(|| failed() + " (to do without containers, add --host)")?
+    else {
+        return draft_host_programs(file, directory, &project).map(|()| false);
+    };
+    let mut changes = Changes::default();
+    changes.write(file, draft.text.as_bytes())?;
+    changes.commit()?;
+    write_out(&draft.summary(&name.to_string()))?;
+    Ok(true)
+}
+
+/// Writes a template if there is no project.
+fn draft_host_programs(file: &Path, directory: &Path, project: &Project) -> Result<()> {
+    let name = file.display();
+    let mut draft = draft::of(project).with_context(|| format!("failed to create {name}"))?;
     let mut changes = Changes::default();
     if let Some((client, requests)) = draft.as_mut().and_then(|it| it.client.as_mut()) {
         requests.keep_saved_credentials(directory, client);
@@ -57,13 +121,18 @@ pub fn init(file: &Path) -> Result<u8> {
             "Created {name} from a template, because no application was found here.\nAdd your commands to it, then run:\n  splitbrain sim {name}\n"
         ),
     })?;
-    Ok(0)
+    Ok(())
 }
 
 /// Adds a request list to `file`, which is drafted first if it does not exist.
-pub fn init_client(file: &Path, mut options: ClientOptions, stop: &AtomicBool) -> Result<u8> {
+pub fn init_client(
+    file: &Path,
+    programs: &Programs,
+    mut options: ClientOptions,
+    stop: &AtomicBool,
+) -> Result<u8> {
     if file.symlink_metadata().is_err() {
-        init(file)?;
+        draft_file(file, programs)?;
         options.client.get_or_insert("visitor".into());
     }
     visit::add_client(file, &options, stop)

@@ -4,6 +4,7 @@
 //!             decides whether and when it arrives.
 //! READ NEXT   backend/interface.rs → disks.rs → simulated.rs → ports.rs → real.rs → scripted.rs
 
+mod containers;
 mod disk_cache;
 mod disks;
 mod doze;
@@ -24,7 +25,9 @@ pub(crate) use disk_cache::{DiskCache, file_version, own_version};
 pub use disks::Disks;
 pub use doze::Doze;
 pub(crate) use interface::Packet;
-pub use interface::{Backend, Event, FileAccess, HookEvent, Launch, RawRequest, Signal, TimeSlice};
+pub use interface::{
+    Backend, Contained, Event, FileAccess, HookEvent, Launch, RawRequest, Signal, TimeSlice,
+};
 pub(crate) use observations::Observations;
 pub use ports::PortMap;
 pub use project_files::{Listing, list_files};

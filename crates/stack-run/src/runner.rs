@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use anyhow::Result;
 use splitbrain_machine::inputs::FileInput;
-use splitbrain_machine::{Behavior, Machine};
+use splitbrain_machine::{Behavior, Machine, Unavailable};
 use splitbrain_stack_model::config::{Installed, System};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
@@ -21,9 +21,31 @@ use crate::run::{self, Environment, Focus, Halt, Mode, Monitor, OnPause, RunResu
 use setup_cache::{SetupCache, Stage, StageInputs};
 pub use test_cache::{Inputs, TestCache};
 
+/// The narrowest settings with which splitbrain works in a container.
+const DOCKER_RUN: &str = r#"    docker run --rm -it --user "$(id -u)" --cap-drop ALL --network none \
+      --security-opt seccomp=unconfined --security-opt apparmor=unconfined \
+      --security-opt systempaths=unconfined \
+      -v splitbrain:/cache -v "$PWD:/project" splitbrain"#;
+
 /// The error on a machine that cannot simulate programs.
 #[derive(Debug)]
 pub struct NoSimulation(String);
+
+impl NoSimulation {
+    fn new(system: &System, why: &Unavailable) -> Self {
+        let file = system.file.display();
+        Self(match system.has_containers() {
+            true => {
+                let name = system.file.file_name().unwrap_or_default().display();
+                let command = format!("{DOCKER_RUN} sim {name}");
+                format!(
+                    "{why}\n  Your images are now in .splitbrain/images, so you can also use splitbrain's own container:\n{command}"
+                )
+            }
+            false => format!("{why}\n  'splitbrain chaos {file}' runs your programs in real time"),
+        })
+    }
+}
 
 impl fmt::Display for NoSimulation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -51,11 +73,12 @@ pub struct Runner<'a> {
 impl<'a> Runner<'a> {
     pub fn new(system: &'a System, is_real: bool, stop: &'a AtomicBool) -> Result<Self> {
         crate::output::conceal(&system.secrets, &system.file);
+        anyhow::ensure!(
+            !(is_real && system.has_containers()),
+            "containers only run in a simulation; use 'splitbrain sim', or draft host programs with 'splitbrain init system.toml --host'"
+        );
         if !is_real && let Err(why) = Machine::try_one() {
-            let file = system.file.display();
-            let text =
-                format!("{why}\n  'splitbrain chaos {file}' runs your programs in real time");
-            return Err(anyhow::Error::msg(NoSimulation(text)));
+            return Err(anyhow::Error::msg(NoSimulation::new(system, &why)));
         }
         if let Some(program) = system.programs.iter().find(|it| is_real && it.publish.is_some()) {
             anyhow::bail!(

@@ -3,6 +3,7 @@
 //! A shrunk run is only just large enough to fail, so almost any change can make it pass. If it
 //! does pass, the same faults are therefore tried in wider runs.
 
+pub(crate) mod identity;
 pub(crate) mod saved_run;
 
 use std::cell::RefCell;
@@ -16,6 +17,7 @@ use splitbrain_stack_model::recipe::pair::{RaceRun, Suspect};
 use splitbrain_stack_model::time::{MS, SECOND};
 use splitbrain_stack_run::check::baseline;
 use splitbrain_stack_run::check::series::{self, Attempt, Source};
+use splitbrain_stack_run::races::gaps::Gap;
 use splitbrain_stack_run::races::trial::Trials;
 use splitbrain_stack_run::record::cluster::Cluster;
 use splitbrain_stack_run::run::{Halt, RunResult, SetupResult};
@@ -247,6 +249,9 @@ fn doubt_about_fix(exact: &RunResult, all: &Trials) -> Option<String> {
             return Some(format!(
                 "the race is gone, but the same requests now cause {symptom} even in sequence"
             ));
+        }
+        if now.gaps.has_open(Gap::Resume) || all.gaps.has_open(Gap::Resume) {
+            return Some("the trial could not wait long enough for the job to be resumed".into());
         }
         is_tested &= now.pairs > 0 && !now.is_inconclusive;
     }

@@ -78,7 +78,8 @@ const ARROWS: [(&str, &[&str]); 47] = [
     ),
     ("maelstrom", &["core", "sim", "judges", "interrupt", "process"]),
     ("machine", &["core", "maelstrom", "sim"]),
-    ("stack-model", &["check", "core", "machine", "proxy", "runner"]),
+    ("images", &[]),
+    ("stack-model", &["check", "core", "images", "machine", "proxy", "runner"]),
     (
         "stack-run",
         &["check", "core", "lab", "machine", "process", "proxy", "runner", "stack-model"],
@@ -86,7 +87,17 @@ const ARROWS: [(&str, &[&str]); 47] = [
     ("stack", &["check", "core", "lab", "machine", "runner", "stack-model", "stack-run"]),
     (
         "stack-init",
-        &["check", "core", "lab", "machine", "runner", "stack", "stack-model", "stack-run"],
+        &[
+            "check",
+            "core",
+            "images",
+            "lab",
+            "machine",
+            "runner",
+            "stack",
+            "stack-model",
+            "stack-run",
+        ],
     ),
     ("gateway", &["core", "interrupt", "judges", "lab", "process", "sim"]),
     ("queue", &["runner"]),

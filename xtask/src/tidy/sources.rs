@@ -30,6 +30,7 @@ const AUTHORITY: [&str; 13] = [
 
 /// The crates that do I/O, and the tools.
 const IO_CRATES: [&str; 29] = [
+    "crates/images/",
     "crates/machine/",
     "crates/stack/",
     "crates/stack-init/",

@@ -35,4 +35,7 @@ pub(crate) struct NewClient {
     /// Run your programs as ordinary processes, as 'splitbrain chaos' does
     #[arg(long, requires = "source")]
     pub(crate) real_time: bool,
+    /// Draft programs that run on this computer, instead of using the Compose file's images
+    #[arg(long, help_heading = "Draft a system.toml")]
+    pub(crate) host: bool,
 }

@@ -14,6 +14,10 @@ pub(crate) fn is_system_file(name: &str) -> bool {
     name.to_lowercase().ends_with(".toml")
 }
 
+pub(crate) fn is_compose_file(name: &str) -> bool {
+    [".yaml", ".yml"].iter().any(|ending| name.to_lowercase().ends_with(ending))
+}
+
 #[derive(Subcommand, Debug)]
 pub(crate) enum Stack {
     /// Test the services in a system.toml in simulation, with fault injection

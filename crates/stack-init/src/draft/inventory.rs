@@ -62,6 +62,8 @@ impl Inventory {
             )?;
         }
         inventory.add_processes(project)?;
+        inventory.add_worker_script(project)?;
+        inventory.skip_unused_databases();
         inventory.guess_servers(project);
         inventory.servers.shared_sort_by_key(|it| it.primary.is_some());
         let mut variables = inventory
@@ -125,6 +127,52 @@ impl Inventory {
             self.add(project, App { is_task, service, ..App::default() }, file.as_ref())?;
         }
         Ok(())
+    }
+
+    /// Adds the worker that `package.json` declares, if nothing else runs one.
+    fn add_worker_script(&mut self, project: &Project) -> Result<()> {
+        let [app] = &self.apps[..] else { return Ok(()) };
+        let mut names = ["worker", "start:worker"].into_iter();
+        let Some(script) =
+            names.find(|name| app.package.script(name).is_some() && !app.is_worker())
+        else {
+            return Ok(());
+        };
+        let service = Service {
+            name: "worker".into(),
+            command: Some(format!("npm run {script}")),
+            entrypoint: Some(String::new()),
+            ports: Vec::new(),
+            aliases: Vec::new(),
+            replicas: None,
+            ..app.service.clone()
+        };
+        self.add(project, App { service, ..App::default() }, None)
+    }
+
+    /// A Compose file may offer several SQL databases, of which the apps have a driver for one.
+    fn skip_unused_databases(&mut self) {
+        let apps = || self.apps.iter().chain(&self.tasks);
+        let has_driver = |server: &Server| apps().any(|app| app.package.uses(server.kind.drivers));
+        let is_mentioned = |name: &String| {
+            let mentions =
+                |app: &App| app.variables.values().any(|value| value.text.contains(name));
+            apps().any(|app| app.service.depends_on.contains(name) || mentions(app))
+        };
+        if !self.servers.iter().any(|server| server.kind.is_sql() && has_driver(server)) {
+            return;
+        }
+        let (unused, used): (Vec<_>, _) =
+            std::mem::take(&mut self.servers).into_iter().partition(|server| {
+                server.kind.is_sql() && !has_driver(server) && !is_mentioned(&server.service.name)
+            });
+        self.servers = used;
+        for server in unused {
+            self.skip(
+                server.service,
+                (format!("nothing has a driver for {}", server.kind.title), None),
+            );
+        }
     }
 
     fn add(&mut self, project: &Project, mut app: App, file: Option<&String>) -> Result<()> {

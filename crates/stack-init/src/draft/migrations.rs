@@ -27,9 +27,15 @@ pub(crate) fn of_tool(project: &Project, app: &App) -> Option<(String, String)> 
     let (command, file) = if let Some(file) = package.django(project) {
         (format!("python3 {} migrate --run-syncdb", local(file)), file)
     } else if let Some(file) = find("alembic.ini") {
-        let option = regex!(r" --app \S+").find(&app.startup.server).map_or("", |it| it.as_str());
+        let target = regex!(r" --app (\S+)|gunicorn .*?\b([A-Za-z_][\w.]*:[A-Za-z_]\w*)( |$)")
+            .captures(&app.startup.server);
+        let target = target.and_then(|found| found.get(1).or(found.get(2)));
+        let option = target.map(|target| format!(" --app {}", target.as_str())).unwrap_or_default();
+        // Flask-Migrate supplies the location itself, so Alembic cannot run without it.
+        let needs_flask =
+            package.uses(&["flask"]) && !project.text(file).contains("script_location");
         match local(parent(file)).as_str() {
-            "migrations" if package.uses(&["flask"]) => (format!("flask{option} db upgrade"), file),
+            _ if needs_flask => (format!("flask{option} db upgrade"), file),
             "." => ("python3 -m alembic upgrade head".into(), file),
             other => (format!("cd {other} && python3 -m alembic upgrade head"), file),
         }
@@ -66,7 +72,7 @@ pub(crate) fn init_scripts<'a>(project: &'a Project, server: &'a Server) -> Vec<
 }
 
 /// SQL files that look like the schema, unless the app applies them itself.
-pub(crate) fn sql_files(project: &Project) -> Vec<&str> {
+pub(crate) fn sql_files<'a>(project: &'a Project, server: &Server) -> Vec<&'a str> {
     if !project
         .grep("", &["migrate!(", "embed_migrations!", "migrate.New", "goose.Up", "flyway"])
         .is_empty()
@@ -75,7 +81,15 @@ pub(crate) fn sql_files(project: &Project) -> Vec<&str> {
     }
     let is_forward =
         |path: &&str| path.ends_with(".sql") && !path.ends_with("down.sql") && !is_test(path);
-    let all = Vec::from_iter(project.under("").filter(is_forward));
+    let is_for_other_engine = |path: &&str| {
+        let engines = regex!(
+            r"(?i)(?:^|[/_.-])(h2|hsqldb|sqlite3?|oracle|mssql|sqlserver|mysql|mariadb|postgres(?:ql)?)[/_.-]"
+        );
+        let named = engines.captures(path).map(|found| found[1].to_lowercase());
+        named.is_some_and(|engine| !server.kind.schemes.contains(&engine.as_str()))
+    };
+    let all =
+        Vec::from_iter(project.under("").filter(is_forward).filter(|it| !is_for_other_engine(it)));
     let mut migrations =
         Vec::from_iter(all.iter().copied().filter(|it| parent(it).contains("migrat")));
     let number = |path: &str| {
@@ -114,6 +128,13 @@ pub(crate) fn load(project: &Project, server: &Server, files: &[&str]) -> String
     } else {
         Vec::from_iter(paths.iter().map(|it| format!("{client} < {it}"))).join(" && ")
     }
+}
+
+/// The command that does what the `postgis` and `timescaledb` images do when they first start.
+pub(crate) fn create_extension(server: &Server) -> Option<String> {
+    let name =
+        ["postgis", "timescaledb"].into_iter().find(|name| server.service.image_name() == *name)?;
+    Some(format!("{} -c 'create extension if not exists {name}'", client(server)))
 }
 
 /// The command that creates a server's additional databases.

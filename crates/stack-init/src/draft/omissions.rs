@@ -218,8 +218,7 @@ pub(crate) fn missing_worker(apps: &[App]) -> Option<String> {
     const QUEUES: [&str; 8] =
         ["celery", "rq", "dramatiq", "huey", "sidekiq", "resque", "bullmq", "horizon"];
     let [App { package, .. }] = apps else { return None };
-    let script = ["worker", "start:worker"].into_iter().find(|it| package.script(it).is_some());
-    let name = script.or(QUEUES.into_iter().find(|it| package.uses(&[it])))?;
+    let name = QUEUES.into_iter().find(|it| package.uses(&[it]))?;
     Some(format!(
         "{} lists `{name}`, but no worker is declared. If jobs run in a separate process, add it as a machine.",
         package.manifest

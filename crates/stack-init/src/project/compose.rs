@@ -111,15 +111,31 @@ pub(crate) fn read(project: &Project) -> Result<Compose> {
         expanded_bytes: Cell::new(0),
     };
     loader.use_variables(Vec::from_iter(project.env_file(&join(parent(&file), ".env"))))?;
-    let overlay = overlay(project, &file);
-    let files = match loader.compose.variables.get("COMPOSE_FILE") {
-        Some(list) => Vec::from_iter(list.split([':', ';']).map(|it| join(parent(&file), it))),
-        None => [file].into_iter().chain(overlay).collect(),
-    };
+    let files = with_overlays(project, file, &loader.compose.variables);
     files.iter().try_for_each(|it| loader.load(it, parent(&files[0])))?;
     ensure!(!loader.compose.services.is_empty(), "{} has no entries under `services`", files[0]);
     resolve_links(&mut loader.compose.services);
     Ok(loader.compose)
+}
+
+/// The files that `docker compose up` would merge. `named` is the one that the user has chosen.
+pub(crate) fn files(project: &Project, named: Option<&String>) -> Vec<String> {
+    if let Some(file) = named.filter(|file| !NAMES.contains(&file.as_str())) {
+        return vec![file.clone()];
+    }
+    let found = named.cloned().or(project.first("", &NAMES)).or_else(|| unconventional(project));
+    let Some(file) = found else { return Vec::new() };
+    let env_file = Vec::from_iter(project.first(parent(&file), &[".env"]));
+    let variables = project.variables(&env_file, &Variables::new()).unwrap_or_default();
+    with_overlays(project, file, &variables)
+}
+
+fn with_overlays(project: &Project, file: String, variables: &Variables) -> Vec<String> {
+    let overlay = overlay(project, &file);
+    match variables.get("COMPOSE_FILE") {
+        Some(list) => list.split([':', ';']).map(|name| join(parent(&file), name)).collect(),
+        None => [file].into_iter().chain(overlay).collect(),
+    }
 }
 
 /// A link such as `db:database` is both a dependency and another host name.

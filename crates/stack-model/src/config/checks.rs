@@ -6,13 +6,15 @@ use splitbrain_check::object::{OBJECTS, Object};
 use super::deploy::step_named;
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::{Check, Command, Model, Program, Role, Rule, System};
+use super::programs::use_container;
 use super::queries::{Layout, database, query_program};
 use super::{clients, followed_by, stubs};
 use crate::messages::http::Route;
 use crate::messages::mail::SEND;
 
-const COMMAND_KEYS: [&str; 16] = [
+const COMMAND_KEYS: [&str; 17] = [
     "run",
+    "in",
     "sql",
     "on",
     "env",
@@ -79,13 +81,17 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         (None, None) => return Err(entry.error(format!("{} needs run, sql or model", entry.key))),
     };
     let env = fields.read("env", Entry::variables)?.unwrap_or_default();
-    Ok((check, Some(Program { role: Role::Check, env, ..program })))
+    let mut program = Program { role: Role::Check, env, ..program };
+    use_container(system, &mut program, &fields)?;
+    Ok((check, Some(program)))
 }
 
 fn validate_combination(fields: &Fields<'_>) -> Parsed<()> {
     for [one, other] in [
         ["run", "sql"],
         ["run", "on"],
+        ["sql", "in"],
+        ["received", "in"],
         ["run", "received"],
         ["sql", "received"],
         ["exactly-once", "at-least-once"],

@@ -17,7 +17,7 @@ use crate::messages::http::{Body, Content, graphql_operation, placeholders};
 use crate::recipe::fault::FaultKind;
 use crate::time::{MS, SECOND};
 
-const COMMAND_KEYS: [&str; 5] = ["run", "env", "repeat", "copies", "region"];
+const COMMAND_KEYS: [&str; 6] = ["run", "in", "env", "repeat", "copies", "region"];
 const LIST_KEYS: [&str; 7] =
     ["copies", "region", "requests", "headers", "new-session", "env-file", "not-recorded"];
 const RETRY_KEYS: [&str; 3] = ["retries", "timeout", "backoff"];

@@ -1,5 +1,8 @@
 //! Parses the `[deploy]` table, which lists the steps that lead to the next version.
 
+use splitbrain_machine::container::Source;
+
+use super::compose::Images;
 use super::context::Context;
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::{Command, DeployStep, Role, System, Version};
@@ -20,7 +23,7 @@ const KEYS: [&str; 8] = [
 /// Leaves room for the prefix in host names such as `concurrent-NAME`.
 const NAME_MAX: usize = 29;
 
-pub(super) fn read(system: &mut System, entry: Entry<'_>) -> Parsed<DeployStep> {
+pub(super) fn read(system: &mut System, entry: Entry<'_>, images: &Images) -> Parsed<DeployStep> {
     let name = entry.key;
     let has_step_keys = entry.table().is_ok_and(|it| KEYS.iter().any(|key| it.get(key).is_some()));
     if KEYS.contains(&name) && !has_step_keys {
@@ -34,7 +37,8 @@ pub(super) fn read(system: &mut System, entry: Entry<'_>) -> Parsed<DeployStep> 
         )));
     }
     let fields = entry.table()?.only("a deploy step", &KEYS)?;
-    let services = fields.table("rollout")?.0.into_iter().map(|it| add_version(system, name, it));
+    let services =
+        fields.table("rollout")?.0.into_iter().map(|it| add_version(system, name, it, images));
     let services = services.collect::<Parsed<Vec<_>>>()?;
     let mut command = |field: Option<Entry<'_>>| {
         let Some(field) = field else { return Ok(None) };
@@ -80,7 +84,12 @@ fn validate(step: &DeployStep, entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<
     }
 }
 
-fn add_version(system: &mut System, step: &str, entry: Entry<'_>) -> Parsed<ProgramId> {
+fn add_version(
+    system: &mut System,
+    step: &str,
+    entry: Entry<'_>,
+    images: &Images,
+) -> Parsed<ProgramId> {
     let Some(id) = system.programs.position(|it| it.name == entry.key && it.is_service()) else {
         let services = system.programs.iter().filter(|it| it.is_service());
         let choices = choices(entry.key, services.map(|it| &*it.name));
@@ -89,11 +98,29 @@ fn add_version(system: &mut System, step: &str, entry: Entry<'_>) -> Parsed<Prog
             entry.key
         )));
     };
-    let fields = entry.program()?.only_with_context("a rollout", &["run", "env"])?;
-    system.programs[id].versions.push(Version {
+    let program = &mut system.programs[id];
+    let previous = program.container_of(program.versions.len());
+    let fields = match previous {
+        Some(_) => entry
+            .program()?
+            .only("a container's rollout", &["image", "build", "run", "env", "env-file"])?,
+        None => entry.program()?.only_with_context("a rollout", &["run", "env"])?,
+    };
+    let mut container = images.own_container(entry, &format!("{}-{step}", entry.key), previous)?;
+    // The data must stay where it is.
+    if let Some((container, previous)) = container.as_mut().zip(previous) {
+        let volumes =
+            previous.mounts.iter().filter(|mount| matches!(mount.source, Source::Volume { .. }));
+        volumes.for_each(|mount| container.keep_on_disk(&mount.target));
+    }
+    let has_own_command = matches!(program.command, Command::Shell(_));
+    let default_command =
+        container.as_ref().filter(|_| !has_own_command).map(Command::of_container);
+    program.versions.push(Version {
         name: step.into(),
         context: Context::read(&fields)?,
-        command: fields.read("run", Entry::template)?.map(Command::Shell),
+        command: fields.read("run", Entry::template)?.map(Command::Shell).or(default_command),
+        container,
         env: fields.read("env", Entry::variables)?.unwrap_or_default(),
     });
     Ok(id)

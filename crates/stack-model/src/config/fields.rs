@@ -12,6 +12,9 @@ use super::template::Template;
 /// A position in the file, and what is wrong there.
 pub(super) struct ConfigError(pub(super) usize, pub(super) String);
 
+/// Separates an error from the output of the command that caused it.
+pub(super) const OUTPUT_FOLLOWS: &str = "\0output\0";
+
 pub(super) type Parsed<T> = Result<T, ConfigError>;
 
 /// A key with its value.
@@ -90,6 +93,11 @@ impl<'a> Entry<'a> {
         known: impl IntoIterator<Item = &'b str>,
     ) -> ConfigError {
         self.error(format!("unknown {what} {name:?}; {}", choices(name, known)))
+    }
+
+    /// The error for a failed command. Its output starts after the first line.
+    pub(super) fn failed(self, error: &anyhow::Error) -> ConfigError {
+        self.error(format!("{error:#}").replacen(":\n", OUTPUT_FOLLOWS, 1))
     }
 
     pub(super) fn expected(self, what: &str) -> ConfigError {

@@ -32,7 +32,7 @@ impl Installed {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let mut directories = Vec::from_iter(std::env::split_paths(&path));
         let mut servers = Vec::new();
-        for program in &system.programs {
+        for program in system.programs.iter().filter(|program| program.container.is_none()) {
             let Some(preset) = program.preset else { continue };
             let Preset { title: name, install: Install { apt, brew, prefixes, .. }, .. } = preset;
             let file = find_server(preset, &directories)?.with_context(|| {

@@ -23,13 +23,33 @@ pub(super) struct Defaults {
     pub(super) args: Option<String>,
 }
 
-/// The values are safe inside single or double quotes, both in a shell command and in SQL.
+/// Unless they come from a container, the values are safe inside single or double quotes, both in
+/// a shell command and in SQL.
 #[derive(Clone, Default, Debug)]
 pub struct Login {
     pub user: String,
     pub password: String,
     pub database: String,
     pub(super) is_custom: bool,
+}
+
+impl Defaults {
+    /// The login of a container that has these values.
+    pub(super) fn complete(
+        &self,
+        user: Option<String>,
+        password: Option<String>,
+        database: Option<String>,
+    ) -> Login {
+        let user = user.or(self.user.clone()).unwrap_or_default();
+        let default_database = self.database.as_ref().map(|name| name.replace("$USER", &user));
+        Login {
+            password: password.or(self.password.clone()).unwrap_or_default(),
+            database: database.or(default_database).unwrap_or_default(),
+            user,
+            is_custom: false,
+        }
+    }
 }
 
 impl Login {
@@ -55,12 +75,20 @@ impl Login {
         consists_of(text, "_-.") && !text.starts_with(['-', '.'])
     }
 
+    /// Like [`fill`](Self::fill), for a script that has the variables inside single quotes.
+    pub(super) fn fill_quoted(&self, script: &str) -> String {
+        let [user, password, database] =
+            [&self.user, &self.password, &self.database].map(|value| value.replace('\'', r"'\''"));
+        Self { user, password, database, ..self.clone() }.fill(script)
+    }
+
     /// Substitutes `$USER`, `$PASSWORD`, `$DATABASE` and, for URLs, `$CREDENTIALS`.
     pub fn fill(&self, text: &str) -> String {
         let Self { user, password, database, .. } = self;
+        let encoded_user = utf8_percent_encode(user, URL_RESERVED);
         let credentials = match password.as_str() {
-            "" => user.clone(),
-            _ => format!("{user}:{}", utf8_percent_encode(password, URL_RESERVED)),
+            "" => encoded_user.to_string(),
+            _ => format!("{encoded_user}:{}", utf8_percent_encode(password, URL_RESERVED)),
         };
         let at_sign = if credentials.is_empty() { "" } else { "@" };
         text.replace("$CREDENTIALS@", &(credentials + at_sign))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use splitbrain_check::Value;
@@ -11,6 +11,7 @@ use splitbrain_check::object::Object;
 use typed_index_collections::TiVec;
 
 use super::builtin::{Builtin, Sender, Stub, variable_values};
+use super::container::Container;
 use super::context::Context;
 use super::login::Login;
 use super::presets::Preset;
@@ -77,6 +78,10 @@ pub struct System {
     pub versions: OnceLock<String>,
     /// The secrets in the file and its env files.
     pub secrets: Secrets,
+    /// What its containers ask for, but cannot be simulated.
+    pub gaps: Vec<String>,
+    /// A fingerprint of the file's text.
+    pub checksum: u64,
 }
 
 #[derive(Default, Debug)]
@@ -87,7 +92,11 @@ pub struct Program {
     pub command: Command,
     pub env: Vec<(String, Template)>,
     pub context: Context,
+    /// The kind of server that it is. Without a container, this also says how to start it.
     pub preset: Option<&'static Preset>,
+    pub container: Option<Container>,
+    /// Its other hostnames.
+    pub aliases: Vec<String>,
     pub login: Login,
     /// What splitbrain runs in place of a process.
     pub builtin: Option<Builtin>,
@@ -135,6 +144,32 @@ pub enum Command {
     Shell(Template),
     /// An executable and its arguments. For a preset, only the server's arguments.
     Words(Vec<Template>),
+    /// One of splitbrain's own commands, which needs the client programs in a server's image.
+    WithTools(ProgramId, Box<Self>),
+}
+
+impl Command {
+    pub(super) fn of_container(container: &Container) -> Self {
+        Self::Words(container.words.iter().map(|word| Template::plain(word)).collect())
+    }
+
+    /// Makes a command use the image of a server, if that has one.
+    pub(super) fn using_tools_of(self, system: &System, server: ProgramId) -> Self {
+        let Program { preset, container, .. } = &system.programs[server];
+        if preset.is_some() && container.is_some() {
+            Self::WithTools(server, self.into())
+        } else {
+            self
+        }
+    }
+
+    pub fn templates(&self) -> &[Template] {
+        match self {
+            Self::Shell(line) => std::slice::from_ref(line),
+            Self::Words(words) => words,
+            Self::WithTools(_, command) => command.templates(),
+        }
+    }
 }
 
 impl Default for Command {
@@ -168,6 +203,7 @@ pub struct Version {
     /// The name of the step that rolls it out.
     pub name: String,
     pub command: Option<Command>,
+    pub container: Option<Container>,
     pub context: Context,
     pub env: Vec<(String, Template)>,
 }
@@ -277,6 +313,41 @@ impl System {
         })
     }
 
+    pub fn has_containers(&self) -> bool {
+        self.programs.iter().any(|program| program.container.is_some())
+    }
+
+    /// The container in which [`Command::WithTools`] runs.
+    pub fn tools_of(&self, server: ProgramId) -> Option<Container> {
+        let program = &self.programs[server];
+        Some(program.preset.and(program.container.as_ref())?.for_tools(&self.directory))
+    }
+
+    /// Describes a path that is inside the stable path of an image.
+    pub fn name_in_image(&self, path: &Path) -> Option<String> {
+        self.programs.iter().flat_map(Program::containers).find_map(
+            |Container { image, .. }| {
+                let inside = path.strip_prefix(&image.stable_path).ok()?;
+                Some(format!("/{} in {}", inside.display(), image.name))
+            },
+        )
+    }
+
+    /// The ID of each image, by the name of the machine or version that runs it.
+    pub fn image_ids(&self) -> BTreeMap<String, String> {
+        let mut ids = BTreeMap::new();
+        for program in self.programs.iter().filter(|program| program.role == Role::Machine) {
+            let versions = program
+                .versions
+                .iter()
+                .map(|it| (format!("{} {}", program.name, it.name), &it.container));
+            for (name, container) in versions.chain([(program.name.clone(), &program.container)]) {
+                ids.extend(container.as_ref().map(|it| (name, format!("sha256:{}", it.image.id))));
+            }
+        }
+        ids
+    }
+
     pub fn target(&self, name: &str) -> Option<Target> {
         let host = self.hosts.position(|it| it.name == name).map(Target::Host);
         host.or_else(|| self.programs.position(|it| it.name == name).map(Target::Balancer))
@@ -309,6 +380,7 @@ impl System {
         let (new, earlier) = program.versions[..version].split_last()?;
         let old = earlier.last().map_or(&program.context, |it| &it.context);
         let is_same = new.command.is_none()
+            && new.container.is_none()
             && new.env.is_empty()
             && (&new.context.directory, &new.context.path) == (&old.directory, &old.path);
         let is_overridden = |name: &String| {
@@ -350,11 +422,19 @@ impl Program {
         let commands = [Some(&self.command), self.setup.as_ref()].into_iter().flatten();
         let commands = commands.chain(self.versions.iter().filter_map(|it| it.command.as_ref()));
         let env = self.env.iter().chain(self.versions.iter().flat_map(|it| &it.env));
-        let words = commands.flat_map(|command| match command {
-            Command::Shell(line) => std::slice::from_ref(line),
-            Command::Words(words) => words,
-        });
+        let words = commands.flat_map(Command::templates);
         words.chain(&self.ready_run).chain(env.map(|it| &it.1))
+    }
+
+    /// The container of a version, where 0 is the one under `[machines]`.
+    pub fn container_of(&self, version: usize) -> Option<&Container> {
+        let newest = self.versions[..version].iter().rev().find_map(|it| it.container.as_ref());
+        newest.or(self.container.as_ref())
+    }
+
+    /// The containers of all its versions.
+    pub fn containers(&self) -> impl Iterator<Item = &Container> {
+        self.container.iter().chain(self.versions.iter().filter_map(|it| it.container.as_ref()))
     }
 
     /// Describes a version by its number, where 0 is the one under `[machines]`.
@@ -383,6 +463,11 @@ impl Program {
     /// Whether it is one of the user's own servers or workers.
     pub fn is_service(&self) -> bool {
         self.role == Role::Machine && self.preset.is_none() && self.builtin.is_none()
+    }
+
+    /// Whether it takes more than listening on its port to be ready.
+    pub const fn reports_readiness(&self) -> bool {
+        self.ready_log.is_some() || self.ready_run.is_some() || self.container.is_some()
     }
 
     /// Its port on a simulated machine.

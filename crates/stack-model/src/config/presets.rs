@@ -4,6 +4,7 @@
 //!             machine's data directory. Variables such as `$PRIMARY` are substituted first, and
 //!             then the usual placeholders.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use serde::Deserialize;
@@ -50,7 +51,7 @@ pub struct Preset {
     /// The arguments for one of the user's `settings`, with `$NAME` and `$VALUE`.
     setting: Vec<String>,
     /// What the server logs when it is ready.
-    pub(super) ready: String,
+    pub ready: String,
     /// If its instances form a cluster, the entry for each `$HOST` in the list `$MEMBERS`.
     pub(super) member: Option<String>,
     /// The defaults for `$USER`, `$PASSWORD` and `$DATABASE`.
@@ -61,6 +62,7 @@ pub struct Preset {
     /// Its kind of SQL, if it supports `sql` checks.
     pub(super) dialect: Option<Dialect>,
     pub(super) install: Install,
+    pub(super) image: ImageConventions,
     /// Its timers may fire this much later, so that several share one wake-up.
     pub timer_slack_ms: Option<u64>,
     #[serde(default)]
@@ -116,6 +118,28 @@ pub(super) struct Install {
     pub(super) prefixes: Vec<String>,
 }
 
+/// The `[image]` table of a preset.
+#[derive(PartialEq, Eq, Default, Debug, Deserialize)]
+#[serde(default, rename_all = "kebab-case", deny_unknown_fields)]
+pub(super) struct ImageConventions {
+    /// The names of the server's executable.
+    pub(super) commands: Vec<String>,
+    /// The variables for the user, the password and the database. The first of each is preferred.
+    pub(super) user: Vec<String>,
+    pub(super) password: Vec<String>,
+    pub(super) database: Vec<String>,
+    /// The option that sets the password instead.
+    pub(super) password_option: Option<String>,
+    /// The database that exists without any variable, if it is not the preset's.
+    pub(super) default_database: Option<String>,
+    /// The variables to add if there is no password, because the image would not start.
+    pub(super) without_password: BTreeMap<String, String>,
+    /// The variables to remove, because they would keep splitbrain from logging in.
+    pub(super) removed: Vec<String>,
+    /// Words to put in front of the value of these variables.
+    pub(super) prefixes: BTreeMap<String, String>,
+}
+
 fn template(text: &str) -> Template {
     Template::read(text, 0).expect("presets use only known placeholders")
 }
@@ -148,12 +172,18 @@ impl Preset {
             args.extend(words(&replica.args.replace("$PRIMARY", primary)));
         }
         args.extend(self.login.args.iter().filter(|_| login.is_custom).flat_map(|it| words(it)));
-        for (name, value) in settings {
-            let filled =
-                self.setting.iter().map(|it| it.replace("$NAME", name).replace("$VALUE", value));
-            args.extend(filled.map(|it| Template::plain(&it)));
-        }
+        args.extend(self.settings(settings).iter().map(|word| Template::plain(word)));
         args
+    }
+
+    /// The arguments for the user's `settings`.
+    pub(super) fn settings(&self, settings: &[(&str, String)]) -> Vec<String> {
+        let words = settings.iter().flat_map(|(name, value)| {
+            self.setting
+                .iter()
+                .map(move |word| word.replace("$NAME", name).replace("$VALUE", value))
+        });
+        words.collect()
     }
 
     pub(super) fn setup(&self, primary: Option<&str>, login: &Login) -> Option<Template> {

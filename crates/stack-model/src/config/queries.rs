@@ -88,21 +88,21 @@ pub fn query_program(
     let disk_of = machine.sqlite.as_ref().map(|_| machine.hosts[0]);
     Some(Program {
         role: Role::Check,
-        command: Command::Words(command),
+        command: Command::Words(command).using_tools_of(system, database),
         disk_of,
         ..Program::default()
     })
 }
 
 /// The command that runs the queries from its stdin on a database server, and prints their values.
-pub fn session_command(machine: &Program) -> Command {
-    if machine.dialect() == Some(Dialect::Postgres) {
-        return Command::Words(words(&format!("psql {{{}}} -X -q -A -t", machine.name)));
-    }
+pub fn session_command(system: &System, server: ProgramId) -> Command {
+    let machine = &system.programs[server];
     let script = ["/bin/sh", "-c", &[FIND_MYSQL, MYSQL_SESSION].concat(), "sql"];
-    Command::Words(
-        script.map(Template::plain).into_iter().chain(mysql_arguments(machine)).collect(),
-    )
+    let command = match machine.dialect() {
+        Some(Dialect::Postgres) => words(&format!("psql {{{}}} -X -q -A -t", machine.name)),
+        _ => script.map(Template::plain).into_iter().chain(mysql_arguments(machine)).collect(),
+    };
+    Command::Words(command).using_tools_of(system, server)
 }
 
 /// The command that runs a statement, or else its stdin, on a service's own SQLite database.
@@ -115,7 +115,7 @@ pub fn sqlite_command(service: &Program, sql: Option<&str>) -> Option<Command> {
     Some(Command::Words(command))
 }
 
-fn mysql_arguments(Program { name, login, .. }: &Program) -> Vec<Template> {
+pub(super) fn mysql_arguments(Program { name, login, .. }: &Program) -> Vec<Template> {
     let mut arguments = words(&format!("{{{name}.host}} {{{name}.port}}"));
     arguments.extend([&*login.user, &login.password, &login.database].map(Template::plain));
     arguments

@@ -1,27 +1,33 @@
 //! Parses `system.toml`. An error shows the line that caused it.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use splitbrain_check::show::visible::shown;
+use splitbrain_core::Fingerprint;
 use toml::de::DeTable;
 
+use super::compose::Images;
 use super::content::unknown_placeholder;
 use super::context::{Context, read_limited};
-use super::fields::{ConfigError, Entry, Fields, Parsed, choices};
-use super::login::{self, Login};
-use super::model::{Command, Program, Role, System};
-use super::presets::{PRESETS, Preset};
-use super::programs::{add, add_command, plain};
+use super::fields::{ConfigError, Entry, Fields, OUTPUT_FOLLOWS, Parsed};
+use super::model::{Role, System};
+use super::programs::{add, add_command, fault_kinds, use_container};
 use super::races::Races;
 use super::source::Source;
 use super::template::{OWN, Own, Placeholder};
-use super::{accepted, checks, clients, deploy, operator, regions, replication, secrets, stubs};
-use crate::ids::ProgramId;
-use crate::protocol::{PROTOCOLS, Protocol};
-use crate::recipe::fault::FaultKind;
+use super::{
+    accepted, checks, clients, deploy, dumps, machines, operator, regions, replication, secrets,
+    stubs,
+};
 use crate::text::secrets::Secrets;
 use crate::time::SECOND;
+
+/// Reads versions of one file, and pulls or builds each of their images only once.
+pub struct Loader {
+    file: PathBuf,
+    images: Images,
+}
 
 const TEST_KEYS: [&str; 14] = [
     "time",
@@ -53,14 +59,38 @@ pub fn read(file: &Path) -> Result<System> {
 
 /// Like [`read`], for a text that has not been saved to the file.
 pub fn load(file: &Path, text: &str) -> Result<System> {
+    Loader::new(file)?.load(text)
+}
+
+impl Loader {
+    pub fn new(file: &Path) -> Result<Self> {
+        let directory = std::fs::canonicalize(file)?.parent().context("not a file")?.into();
+        Ok(Self { file: file.into(), images: Images::of(directory) })
+    }
+
+    /// Like [`parse`], but the text may use containers.
+    pub fn parse(&self, text: &str) -> Result<System, String> {
+        parse_with(text, &self.images)
+    }
+
+    pub fn load(&self, text: &str) -> Result<System> {
+        let system = self.parse(text).map_err(|why| anyhow!("{}:{why}", self.file.display()))?;
+        read_files(system, &self.file, text)
+    }
+}
+
+/// Completes a system with the files that it refers to.
+fn read_files(mut system: System, file: &Path, text: &str) -> Result<System> {
     let name = file.display();
-    let mut system = parse(text).map_err(|why| anyhow!("{name}:{why}"))?;
     operator::add(&mut system);
     system.file = file.into();
-    system.directory = std::fs::canonicalize(file)?.parent().context("not a file")?.into();
+    system.checksum = Fingerprint::of(&text.replace("\r\n", "\n")).0;
     system.context.load(&system.directory, &Context::default())?;
     for program in system.programs.iter_mut().filter(|it| it.preset.is_none()) {
-        program.context.load(&system.directory, &system.context)?;
+        // The file's own directory, path and env files describe the host.
+        let isolated = Context::default();
+        let shared = if program.container.is_some() { &isolated } else { &system.context };
+        program.context.load(&system.directory, shared)?;
         clients::load(program, &system.directory)?;
         let mut previous = &program.context;
         for version in &mut program.versions {
@@ -82,46 +112,66 @@ pub fn config_error(text: &str) -> Option<String> {
 
 /// The error begins with the number of the line.
 pub fn parse(text: &str) -> Result<System, String> {
+    parse_with(text, &Images::default())
+}
+
+fn parse_with(text: &str, images: &Images) -> Result<System, String> {
     let text = &text.replace("\r\n", "\n");
     let table = DeTable::parse(text)
         .map_err(|why| ConfigError(why.span().map_or(0, |it| it.start), why.message().into()));
-    table.and_then(|table| system(Fields::of(table.get_ref()))).map_err(|ConfigError(at, why)| {
-        let number = text.bytes().take(at).filter(|it| *it == b'\n').count();
-        let mut line = text.split('\n').nth(number).unwrap_or("").trim().to_owned();
-        Secrets::default().hide(&mut line);
-        format!("{}: {}\n    {}", number + 1, shown(&why, 400), shown(&line, 76))
-    })
+    table.and_then(|table| system(Fields::of(table.get_ref()), images)).map_err(
+        |ConfigError(at, why)| {
+            let number = text.bytes().take(at).filter(|it| *it == b'\n').count();
+            let mut line = text.split('\n').nth(number).unwrap_or("").trim().to_owned();
+            Secrets::default().hide(&mut line);
+            let (why, output) = why.split_once(OUTPUT_FOLLOWS).unwrap_or((&why, ""));
+            let mut message =
+                format!("{}: {}\n    {}", number + 1, shown(why, 400), shown(&line, 76));
+            message.extend(output.lines().map(|line| format!("\n  | {}", shown(line, 400))));
+            message
+        },
+    )
 }
 
-fn system(file: Fields<'_>) -> Parsed<System> {
+fn system(file: Fields<'_>, images: &Images) -> Parsed<System> {
     let file = file.only_with_context(
         "the file",
         &[
             "machines", "env", "stubs", "setup", "clients", "checks", "deploy", "accepted",
-            "regions", "races", "test", "source",
+            "regions", "races", "test", "source", "compose",
         ],
     )?;
     let test = file.table("test")?;
     let test = test.only("[test]", &TEST_KEYS)?;
     let mut system = settings(&file, &test)?;
-    for entry in file.table("machines")?.0 {
-        machine(&mut system, entry)?;
-    }
+    system.directory = images.directory().into();
+    let tasks = machines::read(&mut system, &file, images)?;
     replication::read(&mut system, &file.table("machines")?, &test)?;
     system.cluster = test.read("cluster", |it| super::cluster::read(&system, it))?;
     for entry in file.table("stubs")?.0 {
         let program = stubs::read(&system, entry)?;
         add(&mut system, program, entry, &Fields::default())?;
     }
+    let machines = file.table("machines")?;
+    dumps::add_steps(&mut system, &machines, images.directory())?;
+    for (key, task) in file.get("compose").into_iter().cycle().zip(tasks) {
+        machines::add_service(
+            &mut system,
+            Entry { key: &task.name.clone(), ..key },
+            &machines,
+            task,
+        )?;
+    }
     for entry in file.table("setup")?.0 {
         add_command(&mut system, entry, Role::Setup, "a setup step")?;
     }
     for entry in file.table("clients")?.0 {
-        let program = clients::read(&system, entry)?;
+        let mut program = clients::read(&system, entry)?;
+        use_container(&system, &mut program, &entry.program()?)?;
         add(&mut system, program, entry, &entry.program()?)?;
     }
     for entry in file.table("deploy")?.0 {
-        let step = deploy::read(&mut system, entry)?;
+        let step = deploy::read(&mut system, entry, images)?;
         system.deploy.push(step);
     }
     for entry in file.table("checks")?.0 {
@@ -134,6 +184,10 @@ fn system(file: Fields<'_>) -> Parsed<System> {
     for entry in file.table("accepted")?.0 {
         system.accepted.push(accepted::read(&system, entry)?);
     }
+    finish(system, &file)
+}
+
+fn finish(mut system: System, file: &Fields<'_>) -> Parsed<System> {
     for (role, table) in [(Role::Machine, "machines"), (Role::Client, "clients")] {
         if system.hosts_in(role).next().is_none() {
             let at = file.get(table).map_or(0, |it| it.at);
@@ -152,7 +206,7 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         time: time("time", 2)?,
         longest_fault: time("longest-fault", 2)?,
         fault_limit: test.read("longest-fault", Entry::time)?,
-        extra_faults: test.read("extra-faults", kinds)?.unwrap_or_default(),
+        extra_faults: test.read("extra-faults", fault_kinds)?.unwrap_or_default(),
         pool_size: test.read("pool-size", |it| it.number(1_000))?.unwrap_or(20).into(),
         at_once: test.read("at-once", |it| it.number(8))?.unwrap_or(2).into(),
         settle: time("settle", 1)?,
@@ -169,149 +223,6 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         source: file.read("source", Source::read)?.unwrap_or_default(),
         ..System::default()
     })
-}
-
-fn machine(system: &mut System, entry: Entry<'_>) -> Parsed<()> {
-    let own = ["run", "port", "protocol", "ready", "setup", "files", "sqlite"];
-    let for_presets =
-        [&["preset", "replica-of", "synchronous", "settings"][..], &login::KEYS].concat();
-    let shared = ["copies", "env", "survives", "depends-on", "publish", "region"];
-    let known = |keys: &[&'static str]| [keys, &shared].concat();
-    let all = known(&[&own[..], &for_presets].concat());
-    let fields = entry.program()?.only_with_context("a machine", &all)?;
-    let preset = preset_of(system, entry, &fields)?;
-    let fields = match preset {
-        Some(_) if entry.value.is_str() => Fields::default(),
-        Some(_) => fields.only("a preset", &known(&for_presets))?,
-        None => fields.only_with_context("a machine without a preset", &known(&own))?,
-    };
-    let mut program = if preset.is_some() { Program::default() } else { plain(entry, &fields)? };
-    program.env = fields.read("env", Entry::variables)?.unwrap_or_default();
-    program.port = fields.read("port", |it| it.number(u16::MAX))?;
-    program.protocol = fields.read("protocol", protocol)?;
-    program.setup = fields.read("setup", Entry::template)?.map(Command::Shell);
-    program.files = fields.read("files", Entry::text)?.map(Into::into);
-    program.sqlite = super::queries::sqlite_file(&fields)?;
-    let ready = fields.table("ready")?.only("ready", &["log", "run"])?;
-    program.ready_log = ready.read("log", Entry::text)?.map(Into::into);
-    program.ready_run = ready.read("run", Entry::template)?;
-    if let [_, second] = ready.0[..] {
-        return Err(second.error("`ready` takes either `log` or `run`"));
-    }
-    program.has_disk =
-        preset.is_some() || program.files.is_some() || system.uses(&program, Own::Data);
-    let default = FaultKind::ALL
-        .into_iter()
-        .filter(|it| program.has_disk || !matches!(it, FaultKind::PowerCut | FaultKind::DiskFull));
-    program.lists_faults = fields.get("survives").is_some();
-    program.survives = fields.read("survives", kinds)?.unwrap_or_else(|| default.collect());
-    read_links(system, &mut program, &fields)?;
-    add(system, program, entry, &fields)?;
-    let Some((preset, primary)) = preset else { return Ok(()) };
-    configure_preset(system, entry, &fields, preset, primary)
-}
-
-/// Completes the machine that was added last.
-fn configure_preset(
-    system: &mut System,
-    entry: Entry<'_>,
-    fields: &Fields<'_>,
-    preset: &'static Preset,
-    primary: Option<&str>,
-) -> Parsed<()> {
-    let login = login_of(system, preset, primary, fields)?;
-    let settings = fields.table("settings")?.0.into_iter().map(|it| Ok((it.key, it.word()?)));
-    let System { programs, hosts, .. } = system;
-    let program = programs.last_mut().expect("it was added");
-    let names = Vec::from_iter(program.hosts.iter().map(|host| hosts[*host].name.as_str()));
-    if names.len() > 1 && preset.member.is_none() && primary.is_none() {
-        return Err(entry.error(
-            "instances of this preset would not share any data; use replica-of instead of copies",
-        ));
-    }
-    let settings = settings.collect::<Parsed<Vec<_>>>()?;
-    program.command = Command::Words(preset.args(&names, primary, &settings, &login));
-    program.preset = Some(preset);
-    program.protocol = preset.protocol.as_deref().and_then(Protocol::named);
-    program.setup = preset.setup(primary, &login).map(Command::Shell);
-    program.login = login;
-    program.ready_log = Some(preset.ready.clone());
-    Ok(())
-}
-
-fn login_of(
-    system: &System,
-    preset: &Preset,
-    primary: Option<&str>,
-    fields: &Fields<'_>,
-) -> Parsed<Login> {
-    let Some(primary) = system.programs.iter().find(|it| Some(&*it.name) == primary) else {
-        return Login::read(&preset.title, &preset.login, fields);
-    };
-    match login::KEYS.iter().find_map(|key| fields.get(key)) {
-        Some(own) => Err(own.error(format!(
-            "a replica inherits `{}`; set it on {} instead",
-            own.key, primary.name
-        ))),
-        None => Ok(primary.login.clone()),
-    }
-}
-
-fn read_links(system: &System, program: &mut Program, fields: &Fields<'_>) -> Parsed<()> {
-    program.needs = fields.read("depends-on", |it| dependencies(system, it))?.unwrap_or_default();
-    let Some(entry) = fields.get("publish") else { return Ok(()) };
-    (program.publish, program.listens) = (Some(entry.number(u16::MAX)?), true);
-    match system.programs.iter().find(|it| it.publish == program.publish) {
-        Some(other) => Err(entry.error(format!("{} already publishes this port", other.name))),
-        None => Ok(()),
-    }
-}
-
-fn dependencies(system: &System, list: Entry<'_>) -> Parsed<Vec<ProgramId>> {
-    let find = |name: &String| {
-        system.programs.position(|it| it.name == *name).ok_or_else(|| {
-            let choices = choices(name, system.programs.iter().map(|it| &*it.name));
-            list.error(format!("no machine named {name:?} is defined above this line; {choices}"))
-        })
-    };
-    list.texts()?.iter().map(find).collect()
-}
-
-fn kinds(list: Entry<'_>) -> Parsed<Vec<FaultKind>> {
-    list.texts()?.iter().map(|name| name.parse().map_err(|why| list.error(why))).collect()
-}
-
-fn protocol(entry: Entry<'_>) -> Parsed<&'static Protocol> {
-    let name = entry.text()?;
-    let names = PROTOCOLS.iter().map(|it| it.name);
-    Protocol::named(name).ok_or_else(|| entry.unknown("protocol", name, names))
-}
-
-/// The preset of a machine, and the name of its primary.
-fn preset_of<'a>(
-    system: &System,
-    entry: Entry<'a>,
-    fields: &Fields<'a>,
-) -> Parsed<Option<(&'static Preset, Option<&'a str>)>> {
-    let named = Preset::named;
-    if let Some(field) = fields.get("replica-of") {
-        let name = field.text()?;
-        let primary = system.programs.iter().find(|it| it.name == name).and_then(|it| it.preset);
-        let why = "replica-of must name a PostgreSQL or Redis server defined above this line";
-        let preset = primary.filter(|it| it.replica.is_some()).ok_or_else(|| field.error(why))?;
-        return match fields.get("preset") {
-            Some(own) if named(own.text()?) != Some(preset) => {
-                Err(own.error("a replica must use the same preset as its primary"))
-            }
-            _ => Ok(Some((preset, Some(name)))),
-        };
-    }
-    let Some(field) = fields.get("preset") else {
-        return Ok(entry.value.as_str().and_then(named).map(|preset| (preset, None)));
-    };
-    let name = field.text()?;
-    let names = PRESETS.iter().map(|it| &*it.names[0]);
-    Ok(Some((named(name).ok_or_else(|| field.unknown("preset", name, names))?, None)))
 }
 
 /// Resolves placeholders, which determine the startup order and which machines must listen.
@@ -337,7 +248,8 @@ fn connect(system: &mut System) -> Parsed<()> {
                 named.push((found, found < at && (nth < own || program.role != Role::Setup)));
             }
         }
-        let has_port = program.port.is_some() || system.uses(program, Own::Port);
+        let has_port = program.port.is_some() && program.container.is_none()
+            || system.uses(program, Own::Port);
         system.programs[at].listens |= has_port;
         for (other, is_needed) in named {
             system.programs[other].listens = true;

@@ -19,7 +19,8 @@ impl Replica {
             .replace("$PROMOTE", &self.commands.promote)
             .replace("$OLD", system.name(system.programs[self.primary].hosts[0]))
             .replace("$NEW", system.name(self.host));
-        Command::Shell(Template::read(&script, 0).expect("presets use only known placeholders"))
+        let script = Template::read(&script, 0).expect("presets use only known placeholders");
+        Command::Shell(script).using_tools_of(system, self.primary)
     }
 
     pub fn promoted_args(&self) -> impl Iterator<Item = &str> {
@@ -31,7 +32,7 @@ impl Replica {
 pub(super) fn read(system: &mut System, machines: &Fields<'_>, test: &Fields<'_>) -> Parsed<()> {
     let all = || OldPrimary::ALL.map(|it| it.1).into();
     system.replication.old_primary = test.read("old-primary", old_primary)?.unwrap_or_else(all);
-    for entry in &machines.0 {
+    for entry in machines.0.iter().filter(|entry| entry.value.is_table()) {
         add_replicas(system, entry.key, &entry.program()?)?;
     }
     system.replication.replicas.shared_sort_by_key(|it| !it.is_synchronous);
@@ -52,8 +53,17 @@ pub(super) fn read(system: &mut System, machines: &Fields<'_>, test: &Fields<'_>
 
 fn add_replicas(system: &mut System, name: &str, fields: &Fields<'_>) -> Parsed<()> {
     let find = |name: &str| system.programs.position(|it| it.name == name);
-    let (id, primary) =
-        (find(name).expect("it was added"), fields.read("replica-of", Entry::text)?.and_then(find));
+    // A Compose service that only runs once is not a machine.
+    let Some(id) = find(name) else { return Ok(()) };
+    let primary = fields.read("replica-of", |entry| {
+        let why = "replica-of must name another server of the same kind";
+        let is_same_kind =
+            |other: &ProgramId| system.programs[*other].preset == system.programs[id].preset;
+        find(entry.text()?)
+            .filter(|other| *other != id)
+            .filter(is_same_kind)
+            .ok_or_else(|| entry.error(why))
+    })?;
     let commands = primary.and_then(|it| system.programs[it].preset?.failover.as_ref());
     let is_synchronous = fields.read("synchronous", Entry::boolean)?.unwrap_or(false);
     if let Some(entry) = fields.get("synchronous").filter(|_| is_synchronous) {

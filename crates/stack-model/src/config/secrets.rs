@@ -27,6 +27,11 @@ pub fn collect(system: &mut System, text: &str) {
             add(name, &value.fill(&|_| "{}".into()));
         }
     }
+    for container in system.programs.iter().flat_map(Program::containers) {
+        for name in container.definition.service.environment.keys() {
+            container.variables.get(name).into_iter().for_each(|value| add(name, value));
+        }
+    }
     for found in Regex::new(INLINE).expect("the pattern is valid").captures_iter(text) {
         add(found.get(1).map_or("PASSWORD", |it| it.as_str()), &found[2]);
     }

@@ -28,7 +28,15 @@ pub fn shell_command(system: &System, line: &str, is_for_terminal: bool) -> Comm
     for (name, script) in client_scripts(system, is_for_terminal) {
         command.extend([name, &script].map(Template::plain));
     }
-    Command::Words(command)
+    // A server's image has the right client for it, and the host may have none.
+    let first_word = line.split_whitespace().next().unwrap_or("");
+    let server = system.programs.position(|server| {
+        let is_replica = server.hosts.iter().any(|host| system.replication.is_replica(*host));
+        !is_replica && client(server, false).is_some_and(|(name, _)| name == first_word)
+    });
+    server
+        .into_iter()
+        .fold(Command::Words(command), |command, server| command.using_tools_of(system, server))
 }
 
 /// The script of each client, by its name.
@@ -53,7 +61,7 @@ fn client(server: &Program, is_for_terminal: bool) -> Option<(&'static str, Stri
         Some(Dialect::Postgres) => (
             "psql",
             format!(
-                "unset PGHOSTADDR PGSERVICE PGSSLMODE\nPGHOST={host} PGPORT={port} PGUSER='$USER' PGDATABASE='$DATABASE' exec psql -X"
+                "unset PGHOSTADDR PGSERVICE PGSSLMODE\nPGPASSWORD='$PASSWORD' PGHOST={host} PGPORT={port} PGUSER='$USER' PGDATABASE='$DATABASE' exec psql -X"
             ),
         ),
         Some(Dialect::Mysql) => (
@@ -72,5 +80,5 @@ fn client(server: &Program, is_for_terminal: bool) -> Option<(&'static str, Stri
         ),
         None => return None,
     };
-    Some((name, server.login.fill(&script)))
+    Some((name, server.login.fill_quoted(&script)))
 }

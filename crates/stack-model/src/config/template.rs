@@ -3,7 +3,7 @@
 use splitbrain_proxy::placeholders::{self, Syntax};
 
 /// A string with placeholders, and its position in the file.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Template {
     parsed: placeholders::Template<Placeholder>,
     pub(super) at: usize,
@@ -16,7 +16,7 @@ impl std::fmt::Debug for Template {
     }
 }
 
-#[derive(PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Placeholder {
     Own(Own),
     Other(String, Field),

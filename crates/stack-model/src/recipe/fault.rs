@@ -393,6 +393,21 @@ pub struct Recipe {
     /// In a saved recipe, the CPU architecture that it ran on, unless that is x86-64.
     #[serde(default, skip_serializing_if = "is_default")]
     pub arch: Option<String>,
+    /// In a saved recipe, what tells whether a replay is the same run.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub original: Option<Original>,
+}
+
+/// The identity of a saved run. The numbers are hexadecimal.
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Original {
+    pub digest: String,
+    /// The checksum of `system.toml`.
+    pub config: String,
+    /// The ID of each machine's image.
+    #[serde(skip_serializing_if = "is_default")]
+    pub images: BTreeMap<String, String>,
 }
 
 /// What a run reads from the databases, apart from the user's checks.

@@ -92,6 +92,11 @@ impl Disks {
         self.directory.join("bytecode")
     }
 
+    /// The volumes of the containers.
+    pub(super) fn volumes(&self) -> PathBuf {
+        self.directory.join("volumes")
+    }
+
     /// The places for the private files of each setup command, in order.
     pub(super) fn shared_layers(&self) -> impl Iterator<Item = PathBuf> {
         (0..).map(|index: u32| self.directory.join(format!("shared-layer-{index}")))
@@ -117,7 +122,7 @@ impl Disks {
         let disks = system.hosts.keys().filter_map(|host| self.latest(host));
         let own = system.hosts.keys().map(|host| self.own_layer(host));
         let shared = self.shared_layers().take_while(|layer| layer.exists());
-        disks.chain(own).chain(shared).chain([self.bytecode()]).collect()
+        disks.chain(own).chain(shared).chain([self.bytecode(), self.volumes()]).collect()
     }
 
     fn latest(&self, host: HostId) -> Option<PathBuf> {

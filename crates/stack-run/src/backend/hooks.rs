@@ -2,6 +2,7 @@
 //!
 //! They talk to the machine's supervisor: see `supervisor/channel.rs` in the machine crate.
 
+mod image_code;
 mod own_code;
 mod terminal;
 
@@ -64,11 +65,13 @@ pub(crate) fn install(
         Vec::from_iter(parts.into_iter().flatten().filter(|it| !it.is_empty())).join(separator)
     };
     // Machines inherit `PYTHONPATH`, but not `NODE_OPTIONS`.
-    let python = own("PYTHONPATH").or_else(|| std::env::var("PYTHONPATH").ok());
+    let inherited = std::env::var("PYTHONPATH").ok().filter(|_| program.container.is_none());
+    let python = own("PYTHONPATH").or(inherited);
     let python = join([Some(format!("{DIRECTORY}/python")), python], ":");
     let node =
         join([own("NODE_OPTIONS"), Some(format!("--require {DIRECTORY}/node/hook.cjs"))], " ");
     variables.extend([("PYTHONPATH".into(), python), ("NODE_OPTIONS".into(), node)]);
+    variables.extend(program.container.as_ref().map(|_| ("SPLITBRAIN_IMAGE".into(), "1".into())));
     let has_terminal = purpose == Purpose::Debugging;
     variables.extend(has_terminal.then(|| ("SPLITBRAIN_DEBUG".into(), "1".into())));
     let files = FILES.iter().map(|&(name, text)| (name.into(), text.into())).collect();

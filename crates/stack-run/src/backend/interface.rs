@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use splitbrain_core::DiskLoss;
+use splitbrain_machine::container::{Process, Readiness, Root, User};
 use splitbrain_machine::hooks::{Hooks, Origin, StackFrame, Waiting};
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
-use splitbrain_machine::wire::{FileOperation, PowerCutLimit};
+use splitbrain_machine::wire::{FileOperation, PowerCutLimit, Program};
 use splitbrain_stack_model::config::Target;
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 
@@ -62,7 +63,7 @@ pub trait Backend {
     /// Copies the disk of a host, whose program has ended, into a new directory.
     fn save(&mut self, host: HostId, directory: &Path) -> Result<()>;
 
-    /// Makes the private files that a setup command wrote visible to hosts that start later.
+    /// Makes the private files or volumes that a setup command wrote visible to hosts that start later.
     fn share_files(&mut self, _host: HostId) -> Result<()> {
         Ok(())
     }
@@ -86,6 +87,11 @@ pub trait Backend {
 
     /// A port other than the expected one that a host has listened on, if the backend can tell.
     fn other_port(&self, _host: HostId) -> Option<u16> {
+        None
+    }
+
+    /// What a container's health check printed when it last failed.
+    fn health_error(&self, _host: HostId) -> Option<String> {
         None
     }
 
@@ -122,6 +128,32 @@ pub struct Launch {
     pub(crate) is_interactive: bool,
     pub seed: u64,
     pub(crate) hooks: Option<Hooks>,
+    pub(crate) container: Option<Contained>,
+}
+
+/// How a launch uses a container.
+pub struct Contained {
+    pub(crate) root: Root,
+    pub(crate) user: User,
+    pub(crate) stop_signal: String,
+    pub(crate) readiness: Option<Readiness>,
+}
+
+impl Launch {
+    /// `roots` are those of the machine that runs it.
+    pub(super) fn into_program(self, roots: &[Root]) -> Program {
+        let Self { command, variables, directory, is_interactive, container, .. } = self;
+        let container = container.map(|Contained { root, user, stop_signal, readiness }| {
+            let root = roots.iter().position(|mounted| *mounted == root);
+            Process {
+                root: root.expect("a machine has all its roots"),
+                user,
+                stop_signal,
+                readiness,
+            }
+        });
+        Program { command, variables, folder: directory, is_interactive, container }
+    }
 }
 
 /// A microsecond in which a server ran only the thread that serves this connection.
@@ -199,6 +231,8 @@ pub enum Event {
     Stdout(HostId, Vec<u8>),
     Stderr(HostId, Vec<u8>),
     Listening(HostId),
+    /// A container listens, and has passed its health check.
+    Ready(HostId),
     /// In real time, a program connected to an address that is not part of the system.
     Bypassed(HostId, SocketAddr),
     /// In real time, a file in the project directory changed. The writer is not known.
@@ -241,7 +275,7 @@ pub enum Event {
 /// What a host with hooks reports.
 pub enum HookEvent {
     /// `request` is the incoming connection on whose behalf the caller is about to write.
-    Write { connection: ConnectionId, origin: Origin, request: Option<ConnectionId> },
+    Write { host: HostId, connection: ConnectionId, origin: Origin, request: Option<ConnectionId> },
     /// Most of the application is in the installed package with this directory.
     Application(PathBuf),
     /// A debugger has asked the user for a command.
@@ -258,7 +292,7 @@ impl Event {
     /// Whether it says that the host is listening, waiting or gone. Killing it makes that stale.
     pub(super) fn is_status_of(&self, host: HostId) -> bool {
         match self {
-            Self::Exited(id, ..) | Self::Listening(id) => *id == host,
+            Self::Exited(id, ..) | Self::Listening(id) | Self::Ready(id) => *id == host,
             Self::FileOperation(access) => access.host == host,
             _ => false,
         }

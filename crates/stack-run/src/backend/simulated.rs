@@ -16,6 +16,7 @@ use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::time::{MS, SECOND};
 use typed_index_collections::TiVec;
 
+use super::containers::{self, Volumes};
 use super::disks::Disks;
 use super::doze::Doze;
 use super::interface::{Backend, Event, FileAccess, HookEvent, Launch, Signal, TimeSlice};
@@ -41,6 +42,7 @@ pub(crate) struct Simulated<'a> {
     numbers: BTreeMap<(u16, u32), ConnectionId>,
     events: VecDeque<Event>,
     terminal: Terminal,
+    volumes: Volumes,
     _core: Core,
 }
 
@@ -54,6 +56,7 @@ struct Host {
     acks: Vec<wire::Ack>,
     /// The first port that it listened on, other than the expected one.
     other_port: Option<u16>,
+    health_error: Option<String>,
     is_observed: bool,
     /// If it is observed, the connection that each thread last read a call from.
     served: LiteMap<i32, ConnectionId>,
@@ -99,6 +102,7 @@ impl<'a> Simulated<'a> {
             numbers,
             events,
             terminal: Terminal::default(),
+            volumes: Volumes::default(),
             _core,
         }
     }
@@ -133,6 +137,33 @@ impl<'a> Simulated<'a> {
         self.system.behavior().has_timer_slack.then_some(slack_ms * MS)
     }
 
+    /// The further hostnames of stubs and containers.
+    fn aliases(&self) -> Vec<(u16, String)> {
+        let mut aliases = Vec::new();
+        for (host, stub) in self.system.stubs() {
+            let position = self.position(Target::Host(host));
+            aliases.extend(stub.hostnames.iter().map(|name| (position, name.clone())));
+        }
+        for program in &self.system.programs {
+            let Some(target) = self.system.target(&program.name) else { continue };
+            let free = program.aliases.iter().filter(|name| self.system.target(name).is_none());
+            aliases.extend(free.map(|name| (self.position(target), name.clone())));
+        }
+        aliases
+    }
+
+    /// All of a container's files are private anyway.
+    fn private_directories(&self, host: HostId, launch: &Launch) -> Vec<PathBuf> {
+        if !self.system.private_files || self.system.program(host).container.is_some() {
+            return Vec::new();
+        }
+        let own = launch.container.is_none().then_some(launch);
+        let home = own.and_then(|launch| launch.variables.iter().rfind(|(name, _)| name == "HOME"));
+        let home = home.map(|(_, value)| value.into()).or_else(std::env::home_dir);
+        let directory = own.map(|launch| launch.directory.clone());
+        [self.system.directory.clone()].into_iter().chain(directory).chain(home).collect()
+    }
+
     fn setup(&self, host: HostId, launch: &Launch) -> Setup {
         let System { hosts, programs, directory, .. } = self.system;
         let operator = (Some(host) == self.system.operator).then(|| "operator".into());
@@ -142,21 +173,19 @@ impl<'a> Simulated<'a> {
             _ => it.name.clone(),
         });
         let mut paths = vec![directory.into(), self.disks.directory.clone().into()];
-        paths.extend(launch.command.iter().cloned());
-        paths.extend(launch.variables.iter().map(|it| it.1.clone().into()));
-        let home = launch.variables.iter().rfind(|(name, _)| name == "HOME");
-        let home = home.map(|(_, value)| value.into()).or_else(std::env::home_dir);
-        let private_dirs = [directory.clone(), launch.directory.clone()].into_iter().chain(home);
-        let aliases = self.system.stubs().flat_map(|(host, stub)| {
-            stub.hostnames.iter().map(move |it| (self.position(Target::Host(host)), it.clone()))
-        });
+        if launch.container.is_none() {
+            paths.extend(launch.command.iter().cloned());
+            paths.extend(launch.variables.iter().map(|it| it.1.clone().into()));
+        }
         let root = self.root.filter(|_| self.system.program(host).preset.is_none());
         // The setup has already shown which files a preset uses.
         let is_known = self.disks.is_complete && self.system.program(host).preset.is_some();
         let is_observed = self.hosts[host].is_observed;
         let files = is_observed.then(|| self.disks.observed(host));
         Setup {
-            aliases: aliases.collect(),
+            aliases: self.aliases(),
+            roots: containers::roots(self.system, host),
+            volumes: Some(self.disks.volumes()),
             root_certificate: root.map(String::from),
             names: names.chain(balancers).chain(operator).collect(),
             me: self.position(Target::Host(host)),
@@ -168,7 +197,7 @@ impl<'a> Simulated<'a> {
             paths,
             revision: self.system.revision,
             date: self.system.date.map(u64::from),
-            private_dirs: private_dirs.filter(|_| self.system.private_files).collect(),
+            private_dirs: self.private_directories(host, launch),
             layers: self.disks.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
             timer_slack: self.timer_slack(host),
@@ -217,7 +246,9 @@ impl<'a> Simulated<'a> {
     }
 
     fn save_layer(&mut self, host: HostId, layer: PathBuf) -> Result<()> {
-        if self.system.private_files { self.try_ask(host, What::SaveLayer(layer)) } else { Ok(()) }
+        let has_private_files =
+            self.system.private_files || self.system.program(host).container.is_some();
+        if has_private_files { self.try_ask(host, What::SaveLayer(layer)) } else { Ok(()) }
     }
 
     fn run(&mut self, host: HostId, input: Input) {
@@ -293,7 +324,7 @@ impl<'a> Simulated<'a> {
             Effect::Observed(Observation::Write { connection, origin, request }) => {
                 let connection = *self.numbers.get(&connection)?;
                 let request = request.and_then(|it| self.numbers.get(&it).copied());
-                Event::Hook(HookEvent::Write { connection, origin, request })
+                Event::Hook(HookEvent::Write { host, connection, origin, request })
             }
             Effect::Observed(Observation::Application(directory)) => {
                 Event::Hook(HookEvent::Application(directory.into()))
@@ -301,6 +332,11 @@ impl<'a> Simulated<'a> {
             Effect::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
             Effect::Listens(port) => {
                 self.hosts[host].other_port.get_or_insert(port);
+                return None;
+            }
+            Effect::Ready => Event::Ready(host),
+            Effect::Unhealthy(output) => {
+                self.hosts[host].health_error = Some(output);
                 return None;
             }
             Effect::Writes(_) => return None,
@@ -377,7 +413,7 @@ impl Backend for Simulated<'_> {
         wire::DISK.into()
     }
 
-    fn start(&mut self, host: HostId, launch: Launch) -> Result<()> {
+    fn start(&mut self, host: HostId, mut launch: Launch) -> Result<()> {
         if let Some(owner) = self.system.program(host).disk_of {
             self.clone_disk(owner, host, &launch)?;
         } else if self.hosts[host].machine.is_none() {
@@ -385,18 +421,21 @@ impl Backend for Simulated<'_> {
             self.hosts[host].machine = Some(machine);
             self.ask(host, What::SetDiskFull(self.hosts[host].is_disk_full));
         }
-        let Launch { command, mut variables, directory, stdin, is_interactive, seed, .. } = launch;
+        let (seed, stdin) = (launch.seed, std::mem::take(&mut launch.stdin));
+        let variables = &mut launch.variables;
         if self.caches_bytecode() {
             // The user's own variables come later, and replace these.
             variables.insert(0, ("PYTHONPYCACHEPREFIX".into(), wire::BYTECODE.into()));
             if !self.disks.is_complete {
+                // Many images turn this on, but then every run would compile the same modules.
+                variables.retain(|(name, _)| {
+                    launch.container.is_none() || name != "PYTHONDONTWRITEBYTECODE"
+                });
                 variables.insert(0, ("PYTHONDONTWRITEBYTECODE".into(), String::new()));
             }
         }
-        self.ask(
-            host,
-            What::Install(wire::Program { command, variables, folder: directory, is_interactive }),
-        );
+        let program = launch.into_program(&containers::roots(self.system, host));
+        self.ask(host, What::Install(program));
         self.run(host, Input::Boot { seed, stdin });
         Ok(())
     }
@@ -495,10 +534,19 @@ impl Backend for Simulated<'_> {
 
     fn save(&mut self, host: HostId, directory: &Path) -> Result<()> {
         self.save_layer(host, self.disks.own_layer(host))?;
-        self.try_ask(host, What::Save(directory.into()))
+        self.try_ask(host, What::Save(directory.into()))?;
+        if self.system.program(host).container.is_some() {
+            self.volumes.publish(directory, &self.disks.volumes(), true)?;
+        }
+        Ok(())
     }
 
     fn share_files(&mut self, host: HostId) -> Result<()> {
+        if self.system.program(host).container.is_some() {
+            let snapshot = self.disks.snapshot();
+            self.try_ask(host, What::Save(snapshot.clone()))?;
+            return Ok(self.volumes.publish(&snapshot, &self.disks.volumes(), false)?);
+        }
         let layer = self.disks.shared_layers().find(|layer| !layer.exists());
         self.save_layer(host, layer.expect("the list has no end"))
     }
@@ -534,6 +582,10 @@ impl Backend for Simulated<'_> {
 
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.hosts[host].other_port
+    }
+
+    fn health_error(&self, host: HostId) -> Option<String> {
+        self.hosts[host].health_error.clone()
     }
 
     fn dialed_port(&self, connection: ConnectionId) -> Option<u16> {

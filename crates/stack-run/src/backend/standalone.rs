@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use splitbrain_machine::Machine;
-use splitbrain_machine::wire::{Effect, Input, Order, Program, Setup, What};
+use splitbrain_machine::wire::{Effect, Input, Order, Setup, What};
 use splitbrain_stack_model::time::SECOND;
 
 use super::interface::Launch;
@@ -24,15 +24,10 @@ impl Finished {
 }
 
 /// The machine's wall clock starts at `wall`.
-pub(super) fn run(setup: &Setup, launch: Launch, wall: u64) -> Option<Finished> {
-    let Launch { command, variables, directory, stdin, is_interactive, seed, .. } = launch;
+pub(super) fn run(setup: &Setup, mut launch: Launch, wall: u64) -> Option<Finished> {
+    let (seed, stdin) = (launch.seed, std::mem::take(&mut launch.stdin));
     let mut machine = Machine::new(setup).ok()?;
-    machine.ask(&Order::from(What::Install(Program {
-        command,
-        variables,
-        folder: directory,
-        is_interactive,
-    })));
+    machine.ask(&Order::from(What::Install(launch.into_program(&setup.roots))));
     let (mut now, mut synced, mut input) = (0, 0, Input::Boot { seed, stdin });
     let mut stdout = Vec::new();
     while now < TIMEOUT {

@@ -360,6 +360,10 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.inspect_disk(host, launch)
     }
 
+    fn health_error(&self, host: HostId) -> Option<String> {
+        self.inner.health_error(host)
+    }
+
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.inner.other_port(host)
     }

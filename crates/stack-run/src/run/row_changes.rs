@@ -13,6 +13,9 @@ mod tests;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use splitbrain_machine::container::User;
+use splitbrain_machine::wire::DISK;
+use splitbrain_stack_model::config::Container;
 use table::{Schema, Table};
 
 use crate::backend::Launch;
@@ -53,6 +56,20 @@ pub fn script(function: &str, mut server: Launch) -> Launch {
     server.command.splice(..0, ["/bin/sh", "-c", &script].map(Into::into));
     server.command.extend(SETTINGS.map(Into::into));
     server
+}
+
+/// Makes a container's launch start the server itself, as the user that its entrypoint becomes.
+pub(crate) fn bypass_entrypoint(container: &Container, server: &mut Launch) {
+    let data = container.variables.get("PGDATA").map_or("/var/lib/postgresql/data", |it| it);
+    server.command = ["postgres", "-D", data].map(Into::into).into();
+    server.variables.push(("SPLITBRAIN_PGDATA".into(), data.into()));
+    server.directory = DISK.into();
+    if let Some(contained) = &mut server.container {
+        contained.readiness = None;
+        if let Ok(account) = container.image.account("postgres") {
+            contained.user = User { uid: account.uid, gid: account.gid };
+        }
+    }
 }
 
 /// Parses the output of `decode`, up to the point where it was cut off.

@@ -1,8 +1,9 @@
 //! Explains why a program failed to start, with advice for the most common errors.
 
-use splitbrain_stack_model::config::Role;
+use splitbrain_check::show::visible::shown;
+use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::HostId;
-use splitbrain_stack_model::time::duration;
+use splitbrain_stack_model::time::{SECOND, duration};
 
 use super::last_calls::last_calls;
 use super::result::Halt;
@@ -56,18 +57,38 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
     lines.extend(
         world.warnings.values().filter(|it| !it.is_empty()).map(|it| format!("warning: {it}")),
     );
-    let hint = find_hint(&output.last_lines(usize::MAX)).or_else(|| network_hint(world, host));
+    let hint = match world.system.program(host).container {
+        Some(_) => container_hint(world, host),
+        None => find_hint(&output.last_lines(usize::MAX)).or_else(|| network_hint(world, host)),
+    };
     lines.extend(hint.map(|it| format!("help: {it}")));
     Halt::error(lines.join("\n  "))
+}
+
+/// A container may run all its migrations before it listens.
+pub(super) fn startup_timeout(system: &System) -> u64 {
+    if system.has_containers() { system.recovery.max(120 * SECOND) } else { system.recovery }
 }
 
 /// Says that a host is not ready, and why.
 pub(super) fn not_ready(world: &World<'_>, host: HostId) -> String {
     let program = world.system.program(host);
     let other = world.backend.other_port(host).filter(|_| world.hosts[host].boots == 1);
+    let health_error = world.backend.health_error(host);
     let reason = match (&program.ready_log, &program.ready_run, other, program.port) {
         _ if !world.hosts[host].is_running => "it keeps exiting".into(),
         (Some(text), ..) => format!("it has not printed {text:?}"),
+        _ if health_error.is_some() => {
+            let output = health_error
+                .iter()
+                .flat_map(|output| output.lines())
+                .last()
+                .map(|line| format!(" with {:?}", shown(line, 200)));
+            format!("its health check keeps failing{}", output.unwrap_or_default())
+        }
+        (.., Some(port)) if program.container.is_some() && world.hosts[host].has_listened => {
+            format!("it only listens on 127.0.0.1:{port}, which other containers cannot reach")
+        }
         (_, Some(_), ..) => "its `ready` command keeps failing".into(),
         (.., Some(other), _) => format!(
             "it is listening on port {other} instead of {}. Set `port = {other}` for {}",
@@ -80,7 +101,7 @@ pub(super) fn not_ready(world: &World<'_>, host: HostId) -> String {
             program.name
         ),
     };
-    format!("is not ready after {}: {reason}", duration(world.system.recovery))
+    format!("is not ready after {}: {reason}", duration(startup_timeout(world.system)))
 }
 
 /// Attaches the programs' logs to an error.
@@ -92,6 +113,24 @@ pub(super) fn with_logs(world: &World<'_>, halt: Halt) -> Halt {
         logs.values_mut().chain([&mut message]).for_each(|it| world.system.secrets.hide(it));
     }
     Halt::Error(message, logs)
+}
+
+fn container_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
+    let mentions =
+        |text: &str| world.output[host].last_lines(10).iter().any(|line| line.contains(text));
+    if world.system.role(host) != Role::Machine {
+        None
+    } else if mentions("as pid 1") {
+        Some("a container's program is never PID 1 here. Set `run` to the server's own command.")
+    } else if world.hosts[host].exit.as_ref().is_some_and(|exit| exit.is_success) {
+        Some(
+            "if this service is a task that should exit, set `once = true` for it under [machines].",
+        )
+    } else {
+        Some(
+            "to leave out a Compose service, set it to false under [machines]. To create its tables first, add a step under [setup].",
+        )
+    }
 }
 
 /// Advice for a program that does not print why its last connection failed.

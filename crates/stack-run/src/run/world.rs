@@ -34,7 +34,7 @@ use requests::OwnRequests;
 pub use requests::Tap;
 use splitbrain_check::show::visible::{listed, shown};
 use splitbrain_machine::wire::PowerCutLimit;
-use splitbrain_stack_model::config::{Installed, Role, System};
+use splitbrain_stack_model::config::{Container, Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId, ProgramId};
 use splitbrain_stack_model::messages::http::Route;
 use splitbrain_stack_model::protocol::Outcome;
@@ -45,7 +45,7 @@ use typed_index_collections::TiVec;
 
 use super::result::{Halt, Warning};
 use crate::backend::hooks::Purpose;
-use crate::backend::{Backend, Event, RawRequest};
+use crate::backend::{Backend, Event, HookEvent, RawRequest};
 use crate::record::{Call, EntryKind, Record, WebhookId};
 
 const WARNINGS_MAX: usize = 20;
@@ -259,7 +259,7 @@ impl<'a> World<'a> {
                 self.calls.on_thread((connection, side), thread);
             }
             Event::TimeSlice(slice) => self.on_time_slice(&slice),
-            Event::Hook(event) => self.origins.on_event(&mut self.record, &self.calls, event),
+            Event::Hook(event) => self.on_hook_event(event),
             Event::Expected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Success),
             Event::Rejected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Rejected),
             Event::Unexpected { host, message, may_be_fault } => {
@@ -272,6 +272,7 @@ impl<'a> World<'a> {
             Event::Stdout(host, bytes) => self.on_output(host, Stream::Stdout, &bytes),
             Event::Stderr(host, bytes) => self.on_output(host, Stream::Stderr, &bytes),
             Event::Listening(host) => self.on_listening(host),
+            Event::Ready(host) => self.hosts[host].is_ready |= !self.hosts[host].may_exit,
             Event::Bypassed(host, address) => {
                 let name = &self.system.program(host).name;
                 let text =
@@ -293,10 +294,24 @@ impl<'a> World<'a> {
         None
     }
 
+    /// The container of the version that a host is running.
+    pub(super) fn container(&self, host: HostId) -> Option<&'a Container> {
+        self.system.program(host).container_of(self.hosts[host].version)
+    }
+
+    fn on_hook_event(&mut self, event: HookEvent) {
+        let writer = match event {
+            HookEvent::Write { host, .. } => Some(host),
+            HookEvent::Application(_) | HookEvent::Prompted => None,
+        };
+        let container = writer.and_then(|host| self.container(host));
+        self.origins.on_event(&mut self.record, &self.calls, container, event);
+    }
+
     fn on_listening(&mut self, host: HostId) {
         let (program, host) = (self.system.program(host), &mut self.hosts[host]);
-        host.is_ready |=
-            program.ready_log.is_none() && program.ready_run.is_none() && !host.may_exit;
+        host.has_listened = true;
+        host.is_ready |= !program.reports_readiness() && !host.may_exit;
     }
 
     fn on_writes_kept(&mut self, host: HostId, limit: PowerCutLimit, file: &Path) {

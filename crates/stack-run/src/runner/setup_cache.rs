@@ -74,8 +74,8 @@ impl<'a> SetupCache<'a> {
         let key = Fingerprint::of(&(project, build, versions, std::mem::discriminant(&stage))).0;
         let programs = stage.programs(system, installed);
         let settings = Settings::new(system, installed, stage, &programs);
-        let directories = programs.iter().filter_map(|it| system.programs[*it].files.as_deref());
-        let copied = directories.flat_map(files::in_tree).collect();
+        let copied =
+            programs.iter().flat_map(|id| files::copied_for(&system.programs[*id])).collect();
         Some(Self { system, stage, storage, key, settings, copied })
     }
 

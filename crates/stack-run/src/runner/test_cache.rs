@@ -40,8 +40,7 @@ impl Inputs {
         installed: &Installed,
         mut files: BTreeSet<FileInput>,
     ) -> Self {
-        let copied = system.programs.iter().filter_map(|program| program.files.as_deref());
-        files.extend(copied.flat_map(files::in_tree));
+        files.extend(system.programs.iter().flat_map(files::copied_for));
         Self { settings: Settings::of_test(system, installed), files }
     }
 

@@ -55,7 +55,7 @@ impl CodeMap {
         let mut traced = BTreeSet::new();
         for (request, _, call) in by_request(system, record) {
             let own = call.frames.iter().filter(|frame| frame.is_own);
-            let stack = Vec::from_iter(own.filter_map(|frame| map.place_of(frame)));
+            let stack = Vec::from_iter(own.filter_map(|frame| map.place_of(system, frame)));
             if !stack.is_empty() {
                 traced.insert(request.clone());
             }
@@ -160,8 +160,12 @@ impl CodeMap {
         (!requests.contains(BACKGROUND)).then_some(requests)
     }
 
-    fn place_of(&mut self, frame: &Frame) -> Option<Place> {
-        let path = frame.path.canonicalize().ok().filter(|path| is_source(path))?;
+    fn place_of(&mut self, system: &System, frame: &Frame) -> Option<Place> {
+        // An image's stable path is a symlink, which must still lead to the file after a rebuild.
+        let is_in_image = system.name_in_image(&frame.path).is_some();
+        let path =
+            if is_in_image { Some(frame.path.clone()) } else { frame.path.canonicalize().ok() };
+        let path = path.filter(|path| is_source(path))?;
         if !self.files.contains_key(&path) {
             self.add_file(&path, &read(&path));
         }
@@ -317,6 +321,9 @@ fn read(path: &Path) -> String {
 }
 
 pub(super) fn name(system: &System, path: &Path) -> String {
+    if let Some(name) = system.name_in_image(path) {
+        return name;
+    }
     let package = package_of(path).and_then(Path::parent);
     path.strip_prefix(package.unwrap_or(&system.directory)).unwrap_or(path).display().to_string()
 }

@@ -20,7 +20,10 @@ fn annotation(verdict: &Verdict<'_>, workspace: &Path) -> Option<String> {
     let (result, failure) = verdict.failure()?;
     let formatter = Formatter::new(verdict.system, result);
     let frame = Code::new(&formatter, failure).frame()?;
-    let path = frame.path.canonicalize().ok()?;
+    let is_copy = verdict.system.name_in_image(&frame.path).is_some();
+    let path =
+        if is_copy { verdict.system.directory.join(&frame.file) } else { frame.path.clone() };
+    let path = path.canonicalize().ok()?;
     let file = path.strip_prefix(workspace.canonicalize().ok()?).ok()?.to_str()?;
     let level = if failure.fails_test(verdict.system) { "error" } else { "warning" };
     let message = format!("{}\n\n{}", failure.finding.sentence, timeline_lines(verdict).join("\n"));

@@ -11,7 +11,7 @@ use splitbrain_lab::trace_file::{self, About, Timing};
 use splitbrain_lab::{Caption, Evidence, StoryLine, picture, runs};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::protocol::CallClass;
-use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::fault::{Original, Recipe};
 use splitbrain_stack_run::check;
 use splitbrain_stack_run::check::race::Contrast;
 use splitbrain_stack_run::output::{
@@ -91,6 +91,11 @@ pub fn saved_recipe(system: &System, result: &RunResult) -> Recipe {
         date: system.date,
         revision: system.revision,
         arch: (ARCH != Recipe::DEFAULT_ARCH).then(|| ARCH.into()),
+        original: result.record.digest.map(|digest| Original {
+            digest: format!("{digest:016x}"),
+            config: format!("{:016x}", system.checksum),
+            images: system.image_ids(),
+        }),
         ..result.recipe.clone()
     }
 }

@@ -324,6 +324,7 @@ impl<'a> Summary<'a> {
             gaps.extend(self.totals.deploy.gaps(self.system, self.is_real));
         }
         gaps.extend(self.trials.iter().flat_map(|it| it.not_tested.iter().cloned()));
+        gaps.extend(self.system.gaps.iter().cloned());
         gaps.extend(self.skipped.iter().map(|it| format!("{it}, because --for ran out")));
         if !self.system.replication.replicas.is_empty()
             && self.coverage.total > 0

@@ -106,10 +106,12 @@ impl Metadata {
         let kind = FileType::from_raw_mode(stat.st_mode);
         let is_volatile =
             self.is_proc(device) || self.is_overlay(device) || kind.is_socket() || kind.is_fifo();
-        let initial = match self.is_private(device) || is_volatile || kind.is_char_device() {
-            true => Timespec::from_nanos(self.initial_time(clock)),
-            false => stat.st_mtime,
-        };
+        let is_link = kind.is_symlink() && self.behavior.hides_host;
+        let initial =
+            match self.is_private(device) || is_volatile || kind.is_char_device() || is_link {
+                true => Timespec::from_nanos(self.initial_time(clock)),
+                false => stat.st_mtime,
+            };
         let Times { accessed, modified, changed } =
             self.times.get(&file).copied().unwrap_or_default();
         let times = match self.behavior.tracks_file_times {

@@ -14,7 +14,7 @@ use splitbrain_lab::Session;
 use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack::commands::test::halted;
 use splitbrain_stack_model::config::{
-    self, Builtin, Program, Request, Role, System, variable_values,
+    self, Builtin, Loader, Program, Request, Role, System, variable_values,
 };
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::messages::http::CookieJar;
@@ -73,6 +73,7 @@ struct Destination {
     machines: Vec<String>,
     /// The user's file without that client.
     text: String,
+    loader: Loader,
 }
 
 /// A system that has been set up, with an idle client in the place of the new one.
@@ -86,7 +87,7 @@ struct Bench<'a> {
 
 pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool) -> Result<u8> {
     let destination = Destination::choose(file, options)?;
-    let Destination { client, machines, text } = &destination;
+    let Destination { client, machines, text, loader } = &destination;
     // Bad input is rejected before the setup, which can take minutes.
     let (mut visit, mut description) = (Visit::default(), None);
     match &options.source {
@@ -100,7 +101,7 @@ pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool
     }
     let requests = machines.iter().map(|it| json!({ "get": format!("{{{it}}}") })).collect();
     let idle = ClientDraft { requests, ..ClientDraft::default() }.to_toml(client);
-    let system = config::load(file, &format!("{text}{idle}"))?;
+    let system = loader.load(&format!("{text}{idle}"))?;
     ensure_env_file_is_untracked(&system.directory, client)?;
     let bench = Bench::set_up(&system, &destination, options.is_real, stop)?;
     match &options.source {
@@ -126,8 +127,10 @@ impl Destination {
     fn choose(file: &Path, options: &ClientOptions) -> Result<Self> {
         let text = read_config(file)?;
         // The file may not have a client yet.
-        let system = config::parse(&text)
-            .or_else(|_| config::parse(&format!("{text}\n[clients.new_client]\nrun = 'true'")));
+        let loader = Loader::new(file)?;
+        let system = loader
+            .parse(&text)
+            .or_else(|_| loader.parse(&format!("{text}\n[clients.new_client]\nrun = 'true'")));
         let system = system.map_err(|why| anyhow!("{}:{why}", file.display()))?;
         let services = Vec::from_iter(system.programs.iter().filter(|it| it.is_service()));
         let is_chosen = |it: &Program| match &options.machine {
@@ -156,7 +159,7 @@ impl Destination {
             regex!(r"^[A-Za-z][\w-]*$").is_match(&client),
             "--client must start with a letter, and contain only letters, digits, hyphens or underscores"
         );
-        Ok(Self { text: edit::without_client(&text, &client), client, machines })
+        Ok(Self { text: edit::without_client(&text, &client), client, machines, loader })
     }
 }
 
@@ -167,11 +170,12 @@ impl<'a> Bench<'a> {
         is_real: bool,
         stop: &'a AtomicBool,
     ) -> Result<Self> {
-        let mut runner =
-            Runner::new(system, is_real, stop).map_err(|why| match why.is::<NoSimulation>() {
+        let mut runner = Runner::new(system, is_real, stop).map_err(|why| {
+            match why.is::<NoSimulation>() && !system.has_containers() {
                 true => anyhow!("{why}\n  To do the same here, add --real-time"),
                 false => why,
-            })?;
+            }
+        })?;
         write_out("Running the setup and starting your system...\n")?;
         let _heartbeat = Heartbeat::start("running the setup");
         runner.set_up().map_err(|halt| error(halt, system))?;
@@ -284,11 +288,11 @@ impl<'a> Bench<'a> {
 
     /// Replays the list as it will be read from the file.
     fn replay(&self, draft: &ClientDraft, visit: &Visit) -> Result<Replay, Halt> {
-        let Destination { client, text, .. } = self.destination;
+        let Destination { client, text, loader, .. } = self.destination;
         conceal(&draft.secrets(), &self.runner.system.file);
         _ = write_out("Replaying the list on a fresh system...\n");
         let parsed =
-            config::parse(&format!("{text}{}", draft.to_toml(client))).map_err(Halt::error)?;
+            loader.parse(&format!("{text}{}", draft.to_toml(client))).map_err(Halt::error)?;
         let program = parsed.programs.into_iter().find(|it| it.name == *client);
         let Some(Builtin::Client(mut list)) = program.and_then(|it| it.builtin) else {
             unreachable!("a draft is a request list")

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_machine::hooks::StackFrame;
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::config::{Container, System};
 
+use super::image_code;
 use crate::record::Frame;
 
 /// The directories whose entries are installed packages.
@@ -48,13 +49,21 @@ pub(crate) struct OwnCode<'a> {
     system: &'a System,
     /// The installed packages that the hooks consider to be the application.
     applications: BTreeSet<PathBuf>,
-    /// The name to show for each file, if it is the user's.
-    names: BTreeMap<String, Option<String>>,
+    /// Each file that has been seen, by its container's image and its path there.
+    files: BTreeMap<(PathBuf, String), SourceFile>,
+}
+
+#[derive(Clone)]
+struct SourceFile {
+    /// Where the host has it.
+    path: PathBuf,
+    /// The name to show, if it is the user's.
+    name: Option<String>,
 }
 
 impl<'a> OwnCode<'a> {
     pub(crate) const fn new(system: &'a System) -> Self {
-        Self { system, applications: BTreeSet::new(), names: BTreeMap::new() }
+        Self { system, applications: BTreeSet::new(), files: BTreeMap::new() }
     }
 
     pub(crate) fn add_application(&mut self, directory: PathBuf) {
@@ -62,30 +71,77 @@ impl<'a> OwnCode<'a> {
     }
 
     /// An installed application only counts if the project has no frame in the stack.
-    pub(crate) fn filter(&mut self, stack: &[StackFrame]) -> Vec<Frame> {
-        let own = select(stack, |file| {
-            let name = self.names.entry(file.into());
-            name.or_insert_with(|| name_of(self.system, file.as_ref())).clone()
-        });
+    pub(crate) fn filter(
+        &mut self,
+        container: Option<&Container>,
+        stack: &[StackFrame],
+    ) -> Vec<Frame> {
+        let stack = self.locate(container, stack);
+        let own = select(&stack, |_, file| file.name.clone());
         if !own.is_empty() {
             return own;
         }
-        select(stack, |file| {
+        select(&stack, |file, _| {
             let package = self.applications.iter().find(|it| Path::new(file).starts_with(it))?;
             Some(relative_to(package.parent()?, file.as_ref()))
         })
     }
 
     /// Like `filter`, but a call that none of the user's code has made gets its framework's line.
-    pub(crate) fn origin(&mut self, stack: &[StackFrame]) -> Vec<Frame> {
-        let own = self.filter(stack);
+    pub(crate) fn origin(
+        &mut self,
+        container: Option<&Container>,
+        stack: &[StackFrame],
+    ) -> Vec<Frame> {
+        let own = self.filter(container, stack);
         if !own.is_empty() {
             return own;
         }
-        let innermost = |name: fn(&str) -> Option<String>| select(stack, name).into_iter().next();
+        let stack = self.locate(container, stack);
+        let innermost = |name: fn(&str) -> Option<String>| {
+            select(&stack, |file, _| name(file)).into_iter().next()
+        };
         let line = innermost(framework_name).or_else(|| innermost(transaction_name));
         Vec::from_iter(line.map(|frame| Frame { is_own: false, ..frame }))
     }
+
+    fn locate<'s>(
+        &mut self,
+        container: Option<&Container>,
+        stack: &'s [StackFrame],
+    ) -> Vec<(&'s StackFrame, SourceFile)> {
+        let image =
+            container.map(|container| container.image.stable_path.clone()).unwrap_or_default();
+        let located = stack.iter().map(|frame| {
+            let path = Path::new(&frame.file);
+            let file = self.files.entry((image.clone(), frame.file.clone())).or_insert_with(|| {
+                match container {
+                    Some(container) => in_container(self.system, container, path),
+                    None => SourceFile { path: path.into(), name: name_of(self.system, path) },
+                }
+            });
+            (frame, file.clone())
+        });
+        located.collect()
+    }
+}
+
+/// Anything in an image counts as the user's, unless it is where packages are installed.
+fn in_container(system: &System, container: &Container, file: &Path) -> SourceFile {
+    let Some(path) = image_code::host_path(container, file) else {
+        return SourceFile { path: PathBuf::new(), name: None };
+    };
+    let root = &container.image.stable_path;
+    let name = if !path.starts_with(root) {
+        name_of(system, &path)
+    } else if image_code::is_system_file(container, file) || !belongs_to(root, &path) {
+        name_in_package(system, &path)
+    } else if let Some(original) = image_code::original(container, file, &path) {
+        Some(relative_to(&system.directory, &original))
+    } else {
+        Some(file.strip_prefix(&container.directory).unwrap_or(file).display().to_string())
+    };
+    SourceFile { path, name }
 }
 
 /// The name of a file in an installed package that decides which calls to make.
@@ -100,13 +156,16 @@ fn transaction_name(file: &str) -> Option<String> {
     file.ends_with(NAME).then(|| NAME.into())
 }
 
-fn select(stack: &[StackFrame], mut name: impl FnMut(&str) -> Option<String>) -> Vec<Frame> {
-    let frames = stack.iter().filter_map(|StackFrame { file, line, function }| {
+fn select(
+    stack: &[(&StackFrame, SourceFile)],
+    name: impl Fn(&str, &SourceFile) -> Option<String>,
+) -> Vec<Frame> {
+    let frames = stack.iter().filter_map(|(StackFrame { file, line, function }, source)| {
         Some(Frame {
-            file: name(file)?,
+            file: name(file, source)?,
             line: *line,
             function: function.clone(),
-            path: file.into(),
+            path: source.path.clone(),
             is_own: true,
         })
     });
@@ -126,6 +185,11 @@ fn name_of(system: &System, file: &Path) -> Option<String> {
     if roots.iter().any(|root| belongs_to(&resolved(root), &file)) {
         return Some(relative_to(&system.directory, &file));
     }
+    name_in_package(system, &file)
+}
+
+/// The name of a file in one of the packages that the `source` key lists.
+fn name_in_package(system: &System, file: &Path) -> Option<String> {
     let packages = file.ancestors().find(|it| holds_packages(it))?;
     let name = file.strip_prefix(packages).ok()?;
     let is_named = |it: &String| name.starts_with(it) || name.with_extension("") == Path::new(it);

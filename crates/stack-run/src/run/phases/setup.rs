@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
-use splitbrain_stack_model::config::{Command, Role, System};
+use splitbrain_stack_model::collect::set_of;
+use splitbrain_stack_model::config::{Command, Container, Program, Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::recipe::behavior::Behavior;
 use splitbrain_stack_model::recipe::fault::Recipe;
@@ -95,7 +96,16 @@ fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
         };
         let presets = if is_step { presets_for(system, at) } else { Vec::new() };
         bring_up(run, &[presets, program.needs.clone()].concat())?;
+        take_over_volumes(run, program)?;
         program.hosts.iter().copied().try_for_each(|host| complete(run, host, command))?;
+    }
+    // Otherwise, every run would repeat what an entrypoint does on its first start.
+    let is_container =
+        |program: &Program| program.role == Role::Machine && program.container.is_some();
+    let containers = system.programs.keys().filter(|id| is_container(&system.programs[*id]));
+    let containers = Vec::from_iter(containers);
+    if !containers.is_empty() {
+        bring_up(run, &containers)?;
     }
     // Replicas get the last changes.
     run.advance(100 * MS)?;
@@ -116,6 +126,24 @@ fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
             ))
         };
         run.world.backend.save(host, &disks.saved(host)).map_err(failed)?;
+    }
+    Ok(())
+}
+
+/// Stops the machines that share a volume with a step, so that it gets their files and they get its.
+fn take_over_volumes(run: &mut Run<'_>, step: &Program) -> Result<(), Halt> {
+    let system = run.system;
+    let volumes =
+        |program| set_of(Program::containers(program).flat_map(Container::writable_volumes));
+    for host in system.hosts_in(Role::Machine) {
+        if run.world.hosts[host].is_running
+            && !volumes(system.program(host)).is_disjoint(&volumes(step))
+        {
+            run.world.terminate(host);
+            run.wait_for_exit(host, STEP_MAX)?;
+            run.world.backend.share_files(host).map_err(Halt::because)?;
+            run.world.reset_disk(host);
+        }
     }
     Ok(())
 }

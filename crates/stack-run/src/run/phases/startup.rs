@@ -7,7 +7,7 @@ use splitbrain_stack_model::time::MS;
 use super::cluster::wait_until_formed;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
-use crate::run::startup_errors::{not_ready, startup_error};
+use crate::run::startup_errors::{not_ready, startup_error, startup_timeout};
 
 pub(super) fn bring_up_all(run: &mut Run<'_>) -> Result<(), Halt> {
     let machines = run.system.programs.iter_enumerated().filter(|it| it.1.role == Role::Machine);
@@ -32,7 +32,7 @@ pub(super) fn bring_up(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), 
             .flat_map(|it| all[*it].hosts.iter().copied())
             .find(|it| !run.world.hosts[*it].is_ready)
     };
-    run.until(run.system.recovery, |run| late(run).is_none())?;
+    run.until(startup_timeout(run.system), |run| late(run).is_none())?;
     late(run)
         .map_or(Ok(()), |host| Err(startup_error(&run.world, host, &not_ready(&run.world, host))))
 }

@@ -70,6 +70,9 @@ fn start_one_of_each(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Ha
 
 /// A guess. A wrong one only costs time.
 fn runs_python(system: &System, installed: &Installed, program: &Program) -> bool {
+    if let Some(container) = program.container.as_ref().filter(|_| program.preset.is_none()) {
+        return container.has_program("python3") || container.has_program("python");
+    }
     let Command::Shell(line) = &program.command else { return false };
     let mut directories = vec![system.directory.clone()];
     directories.extend(program.context.directory.iter().chain(&program.context.path).cloned());

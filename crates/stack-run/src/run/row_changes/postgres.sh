@@ -27,6 +27,11 @@ tables="select json_build_object('table', json_build_object(
 prepare() {
     set -e
     mkdir .splitbrain-rows
+    # A container's command may not pass further arguments on to the server.
+    if [ -n "${SPLITBRAIN_PGDATA:-}" ]; then
+        printf 'wal_level = logical\nmax_replication_slots = 100\n' \
+            >>"$SPLITBRAIN_PGDATA/postgresql.auto.conf"
+    fi
     database=postgres
     sql "$@" <<END
 copy (
@@ -74,5 +79,5 @@ END
     done <.splitbrain-rows/databases | head -c "$BYTES_MAX"
 }
 
-rm -f data/postmaster.pid
+rm -f "${SPLITBRAIN_PGDATA:-data}/postmaster.pid"
 "$@"

@@ -28,7 +28,10 @@ impl World<'_> {
                 && let script = self.row_script(host, "prepare")
                 && self.backend.observe_server(host, script)
             {
-                self.hosts[host].extra_args.extend(SETTINGS.map(Into::into));
+                // In a container, the script has written them to the server's configuration.
+                let settings =
+                    SETTINGS.into_iter().filter(|_| system.program(host).container.is_none());
+                self.hosts[host].extra_args.extend(settings.map(Into::into));
                 self.calls_by_time.entry(host).or_default();
             }
         }
@@ -63,6 +66,10 @@ impl World<'_> {
     fn row_script(&self, host: HostId, function: &str) -> Launch {
         let (system, installed, key) = (self.system, self.settings.installed, key(0, host));
         let launcher = Launcher { system, installed, backend: self.backend, host, key };
-        row_changes::script(function, launcher.launch_version(0, 1))
+        let mut server = launcher.launch_version(0, 1);
+        if let Some(container) = &system.program(host).container {
+            row_changes::bypass_entrypoint(container, &mut server);
+        }
+        row_changes::script(function, server)
     }
 }

@@ -25,7 +25,7 @@ impl World<'_> {
         let FileAccess { host, thread, operation, frames } = access;
         let request = self.describe(&operation);
         let id = self.calls.on_file_operation(&mut self.record, host, thread, request);
-        self.record.calls[id].frames = self.origins.own_frames(&frames);
+        self.record.calls[id].frames = self.origins.own_frames(self.container(host), &frames);
         self.file_operations.insert(id, (thread, self.hosts[host].boots));
         id
     }
@@ -57,7 +57,8 @@ impl World<'_> {
         let installed = self.settings.installed;
         let launcher =
             Launcher { system, installed, backend: self.backend, host, key: key(0, host) };
-        let launch = Launch { stdin: format!("{sql};\n").into(), ..launcher.launch(&command, 0) };
+        let launch =
+            Launch { stdin: format!("{sql};\n").into(), ..launcher.launch_on_host(&command) };
         let printed = self.backend.inspect_disk(host, launch)?;
         Some(String::from_utf8_lossy(&printed).into())
     }

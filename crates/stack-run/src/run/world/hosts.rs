@@ -15,6 +15,8 @@ pub(crate) type Hosts = TiVec<HostId, Host>;
 pub(crate) struct Host {
     pub(crate) is_running: bool,
     pub is_ready: bool,
+    /// Whether it has listened on its port since it started.
+    pub(crate) has_listened: bool,
     /// Whether its program is expected to exit.
     pub(crate) may_exit: bool,
     pub(crate) is_powered_off: bool,
@@ -74,6 +76,7 @@ impl Host {
     pub(super) fn boot(&mut self, may_exit: bool) {
         self.stop();
         self.boots += 1;
+        self.has_listened = false;
         (self.is_running, self.may_exit, self.exit) = (true, may_exit, None);
         (self.is_powered_off, self.uses_preset) = (false, false);
     }

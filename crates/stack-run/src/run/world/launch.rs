@@ -3,13 +3,15 @@
 use std::ffi::OsString;
 
 use splitbrain_core::Key;
+use splitbrain_machine::container::{HealthCheck, Listens, Readiness};
 use splitbrain_stack_model::config::{
-    Command, Field, Installed, Own, Placeholder, System, Target, Template, Version,
+    Command, Container, Field, Installed, Own, Placeholder, Role, System, Target, Template, Version,
 };
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::text::secrets::{Secrecy, Secrets, secrecy};
+use splitbrain_stack_model::time::SECOND;
 
-use crate::backend::{Backend, Launch};
+use crate::backend::{Backend, Contained, Launch};
 
 /// What a machine prints when its `ready` command has succeeded.
 pub(super) const READY: &str = "splitbrain: this machine is ready";
@@ -28,12 +30,101 @@ impl Launcher<'_> {
         let program = self.system.program(self.host);
         let changes = &program.versions[..version];
         let command = changes.iter().rev().find_map(|it| it.command.as_ref());
-        self.build(command.unwrap_or(&program.command), program.ready_run.as_ref(), changes, boot)
+        let command = command.unwrap_or(&program.command);
+        let Some(container) = program.container_of(version) else {
+            return self.build(command, program.ready_run.as_ref(), changes, boot);
+        };
+        let readiness = self.readiness(container);
+        self.in_container(container, command, changes, readiness, boot)
     }
 
     /// Launches a setup command.
     pub(super) fn launch(&self, command: &Command, boot: u64) -> Launch {
-        self.build(command, None, &[], boot)
+        match &self.system.program(self.host).container {
+            Some(container) => self.in_container(container, command, &[], None, boot),
+            None => self.build(command, None, &[], boot),
+        }
+    }
+
+    /// Launches one of splitbrain's own commands outside any container.
+    pub(super) fn launch_on_host(&self, command: &Command) -> Launch {
+        let mut launch = self.build(command, None, &[], 0);
+        if self.system.program(self.host).container.is_some() {
+            launch.variables = vec![("PATH".into(), self.installed.path.clone())];
+        }
+        launch
+    }
+
+    fn in_container(
+        &self,
+        container: &Container,
+        command: &Command,
+        changes: &[Version],
+        readiness: Option<Readiness>,
+        boot: u64,
+    ) -> Launch {
+        let program = self.system.program(self.host);
+        let context = changes.last().map_or(&program.context, |version| &version.context);
+        let defaults = [
+            ("HOSTNAME", self.system.name(self.host)),
+            ("PYTHONUNBUFFERED", "1"),
+            // The program is not PID 1, and tini would warn about that.
+            ("TINI_SUBREAPER", "1"),
+        ];
+        let mut variables =
+            Vec::from_iter(defaults.map(|(name, value)| (name.into(), value.into())));
+        variables.extend(container.variables.clone().into_iter().chain(context.variables.clone()));
+        // A server's own variables are already part of its container.
+        let env =
+            self.system.env_of(program).chain(changes.iter().flat_map(|version| &version.env));
+        let env = env
+            .filter(|(_, value)| program.preset.is_none() || value.placeholders().next().is_some());
+        variables.extend(env.map(|(name, value)| (name.clone(), self.fill(value))));
+        let Container { user, stop_signal, directory, .. } = container;
+        Launch {
+            command: self.words_in(container, command).into_iter().map(OsString::from).collect(),
+            variables,
+            directory: directory.clone(),
+            stdin: Vec::new(),
+            is_interactive: false,
+            seed: self.key.at(boot),
+            hooks: None,
+            container: Some(Contained {
+                root: container.root(),
+                user: *user,
+                stop_signal: stop_signal.clone(),
+                readiness,
+            }),
+        }
+    }
+
+    fn words_in(&self, container: &Container, command: &Command) -> Vec<String> {
+        match command {
+            Command::Shell(line) => container.command_for(&self.fill(line)),
+            other => other.templates().iter().map(|word| self.fill(word)).collect(),
+        }
+    }
+
+    fn readiness(&self, container: &Container) -> Option<Readiness> {
+        let program = self.system.program(self.host);
+        if program.role != Role::Machine || program.ready_log.is_some() {
+            return None;
+        }
+        let own_check = program.ready_run.as_ref().map(|line| HealthCheck {
+            command: container.command_for(&self.fill(line)),
+            interval: SECOND,
+            timeout: self.system.recovery,
+        });
+        let health_check = own_check.or(container.health_check.clone());
+        // A server usually logs that it is ready, which ends this wait.
+        let delay = if program.preset.is_some() && health_check.is_none() { SECOND } else { 0 };
+        let listens =
+            if program.listens { Listens::On(program.default_port()) } else { Listens::Perhaps };
+        Some(Readiness { listens, delay, health_check })
+    }
+
+    fn fill(&self, template: &Template) -> String {
+        template.fill(&|placeholder| self.value(placeholder))
     }
 
     /// `ready` is polled in the background. `boot` counts the host's starts from 1.
@@ -44,9 +135,13 @@ impl Launcher<'_> {
         changes: &[Version],
         boot: u64,
     ) -> Launch {
+        if let Command::WithTools(server, command) = command {
+            let tools = self.system.tools_of(*server).expect("the server has a container");
+            return self.in_container(&tools, command, &[], None, boot);
+        }
         let program = self.system.program(self.host);
         let context = changes.last().map_or(&program.context, |it| &it.context);
-        let fill = |template: &Template| template.fill(&|it| self.value(it));
+        let fill = |template: &Template| self.fill(template);
         let server = program.preset.and_then(|it| self.installed.server(it));
         let with_script = |line: &str| {
             let script = format!("{}{line}", program.preset?.script?);
@@ -61,7 +156,8 @@ impl Launcher<'_> {
                     format!("until (\n{}\n) >/dev/null 2>&1; do sleep 0.2; done", fill(ready));
                 shell(&format!("({wait}; echo '{READY}') &\n{}", fill(line)))
             }
-            (Command::Words(words), _) => {
+            (other, _) => {
+                let words = other.templates();
                 let start = with_script("serve \"$@\"").unwrap_or(Vec::from_iter(server));
                 start.into_iter().chain(words.iter().map(|word| fill(word).into())).collect()
             }
@@ -92,6 +188,7 @@ impl Launcher<'_> {
             is_interactive: false,
             seed: self.key.at(boot),
             hooks: None,
+            container: None,
         }
     }
 

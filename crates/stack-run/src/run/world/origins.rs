@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use litemap::LiteMap;
 use splitbrain_machine::hooks::{StackFrame, Waiting};
-use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::config::{Container, System};
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId};
 
 use super::calls::CallTracker;
@@ -38,12 +38,13 @@ impl<'a> Origins<'a> {
         &mut self,
         record: &mut Record,
         calls: &CallTracker<'_>,
+        container: Option<&Container>,
         event: HookEvent,
     ) {
         match event {
             // The decoder only sees this connection's ciphertext.
             HookEvent::Write { origin, .. } if origin.is_plaintext => {}
-            HookEvent::Write { connection, origin, request } => {
+            HookEvent::Write { connection, origin, request, .. } => {
                 let (writes, bytes) = (self.writes.entry(connection).or_default(), origin.bytes);
                 writes.truncate(writes.partition_point(|it| it.bytes.start < bytes.start));
                 if let Some(last) = writes.back_mut() {
@@ -52,7 +53,7 @@ impl<'a> Origins<'a> {
                 let parent = request.and_then(|it| calls.only_pending(it));
                 writes.push_back(Write {
                     bytes,
-                    frames: self.own_code.origin(&origin.frames),
+                    frames: self.own_code.origin(container, &origin.frames),
                     parent,
                 });
             }
@@ -72,12 +73,21 @@ impl<'a> Origins<'a> {
         }
     }
 
-    pub(super) fn own_frames(&mut self, frames: &[StackFrame]) -> Vec<Frame> {
-        self.own_code.origin(frames)
+    pub(super) fn own_frames(
+        &mut self,
+        container: Option<&Container>,
+        frames: &[StackFrame],
+    ) -> Vec<Frame> {
+        self.own_code.origin(container, frames)
     }
 
-    pub(super) fn waiter(&mut self, host: HostId, waiting: &Waiting) -> Option<Waiter> {
-        let frames = self.own_code.filter(&waiting.frames);
+    pub(super) fn waiter(
+        &mut self,
+        host: HostId,
+        container: Option<&Container>,
+        waiting: &Waiting,
+    ) -> Option<Waiter> {
+        let frames = self.own_code.filter(container, &waiting.frames);
         (!frames.is_empty()).then_some(Waiter { host, is_request: waiting.is_request, frames })
     }
 

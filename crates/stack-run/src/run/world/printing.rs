@@ -53,7 +53,13 @@ impl World<'_> {
 
     fn on_log_line(&mut self, host: HostId, mut text: String) {
         let (program, state) = (self.system.program(host), &mut self.hosts[host]);
-        let ready = program.ready_log.as_deref().unwrap_or(READY);
+        // An image's entrypoint first runs a temporary server, which does not listen.
+        let has_own_check = program.container.as_ref().is_none_or(|it| it.health_check.is_some());
+        let preset = program
+            .preset
+            .filter(|_| state.has_listened && !has_own_check && program.ready_run.is_none());
+        let ready =
+            program.ready_log.as_ref().or(preset.map(|it| &it.ready)).map_or(READY, |it| it);
         if text.contains(ready) && state.is_running && !state.may_exit {
             (state.is_ready, state.crashes) = (true, 0);
         }

@@ -34,8 +34,7 @@ impl World<'_> {
         }
         let program = self.system.program(host);
         self.boot(host, None);
-        self.hosts[host].is_ready =
-            program.ready_log.is_none() && program.ready_run.is_none() && !program.listens;
+        self.hosts[host].is_ready = !program.reports_readiness() && !program.listens;
     }
 
     /// Starts a host's setup command if one is given, and otherwise its program.
@@ -97,8 +96,11 @@ impl World<'_> {
                 && host.paused_until.is_none()
                 && self.system.program(id).is_service()
             {
+                let container = self.system.program(id).container_of(host.version);
                 let all = self.backend.waiting(id);
-                self.record.waiting.extend(all.iter().filter_map(|it| self.origins.waiter(id, it)));
+                self.record
+                    .waiting
+                    .extend(all.iter().filter_map(|it| self.origins.waiter(id, container, it)));
             }
         }
     }
@@ -115,7 +117,8 @@ impl World<'_> {
 
     pub(crate) fn terminate(&mut self, host: HostId) {
         (self.hosts[host].may_exit, self.hosts[host].is_ready) = (true, false);
-        self.set_timer(host, GRACE_PERIOD, ProcessTimer::Kill);
+        let grace_period = self.container(host).and_then(|container| container.grace_period);
+        self.set_timer(host, grace_period.unwrap_or(GRACE_PERIOD), ProcessTimer::Kill);
         self.backend.signal(host, Signal::Terminate);
     }
 
@@ -143,7 +146,9 @@ impl World<'_> {
     pub(crate) fn initialize_disk(&mut self, host: HostId, command: &Command) -> bool {
         let (system, installed) = (self.system, self.settings.installed);
         let program = system.program(host);
-        let preset = program.preset.filter(|_| system.named_by(program).is_empty());
+        let preset = program
+            .preset
+            .filter(|_| program.container.is_none() && system.named_by(program).is_empty());
         let Some(server) = preset.and_then(|it| installed.server(it)) else { return false };
         let key = key(self.settings.seed, host);
         let launcher = Launcher { system, installed, backend: self.backend, host, key };

@@ -6,10 +6,16 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_machine::folders::tree;
 use splitbrain_machine::inputs::{Access, FileInput, FileState};
-use splitbrain_stack_model::config::{Role, System};
+use splitbrain_stack_model::config::{Container, Program, Role, System};
+
+/// The files that splitbrain itself copies to a program's disk.
+pub(crate) fn copied_for(program: &Program) -> Vec<FileInput> {
+    let volumes = program.containers().flat_map(Container::copied_directories);
+    volumes.chain(program.files.as_deref()).flat_map(in_tree).collect()
+}
 
 /// The current state of a directory and everything in it.
-pub(crate) fn in_tree(directory: &Path) -> Vec<FileInput> {
+fn in_tree(directory: &Path) -> Vec<FileInput> {
     let input = |(path, is_directory): (PathBuf, bool)| {
         let access = if is_directory { Access::List } else { Access::Read };
         FileInput { state: FileState::of(&path, access), path: path.into(), access }
@@ -79,6 +85,9 @@ fn is_ignored(system: &System, listing: &FileInput, entry: &OsStr) -> bool {
 }
 
 pub(crate) fn name(system: &System, path: &Path) -> String {
+    if let Some(name) = system.name_in_image(path) {
+        return name;
+    }
     let relative = path.strip_prefix(&system.directory).ok();
     relative.filter(|it| !it.as_os_str().is_empty()).unwrap_or(path).display().to_string()
 }

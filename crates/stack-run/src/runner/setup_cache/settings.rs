@@ -48,7 +48,8 @@ impl Stage {
         for (id, program) in system.programs.iter_enumerated().rev() {
             let is_preset_or_stub = program.role == Role::Machine && !program.is_service();
             let has_setup = program.role == Role::Setup || program.setup.is_some();
-            if is_preset_or_stub || has_setup || started.contains(&id) {
+            let is_container = program.role == Role::Machine && program.container.is_some();
+            if is_preset_or_stub || has_setup || is_container || started.contains(&id) {
                 started.extend(program.needs.iter().chain([&id]));
             }
         }
@@ -79,7 +80,8 @@ impl Settings {
             settings
                 .add(&format!("the machine {name}"), &(hosts, port, publish, protocol, balancer));
         }
-        settings.add(HOST_NAMES, &system.hosts);
+        let aliases = Vec::from_iter(system.programs.iter().flat_map(|program| &program.aliases));
+        settings.add(HOST_NAMES, &(&system.hosts, aliases));
         settings.add("[env]", &system.env);
         settings.add("[regions]", &system.regions);
         settings.add("the date", &system.date);
@@ -122,7 +124,8 @@ impl Settings {
         }
         self.add(&format!("the definition of {name}"), program);
         // A preset's first disk comes from a machine that is not watched.
-        if let Some(server) = program.preset.and_then(|it| installed.server(it)) {
+        let preset = program.preset.filter(|_| program.container.is_none());
+        if let Some(server) = preset.and_then(|it| installed.server(it)) {
             self.add(&format!("the server of {name}"), &file_version(server.as_ref()));
             self.add("the time zone", &file_version("/etc/localtime".as_ref()));
         }

@@ -17,7 +17,7 @@ use crate::commands::test::halted;
 use crate::commands::verdicts::{print, terminal_width};
 use crate::evidence::experiments::Lab;
 use crate::replay::saved_run::SavedRun;
-use crate::replay::{repeat, test_fix};
+use crate::replay::{identity, repeat, test_fix};
 use crate::report::{self, Summary, Verdict};
 
 pub(super) struct Replay<'a> {
@@ -64,12 +64,20 @@ impl Replay<'_> {
         if is_watched && exact.failure.is_none() && self.saved.tests_fix() {
             _ = write_err("The saved run has no findings. Trying similar runs.\n");
         }
-        let verdict = test_fix(system, lab, setup, self.saved, exact)?;
+        let identity = identity::compare(system, &self.saved.recipe, &exact);
+        let mut verdict = test_fix(system, lab, setup, self.saved, exact)?;
         // Race trials have a result even if they are cancelled.
         if is_obsolete() {
             return Err(Halt::Cancelled);
         }
-        if is_shown { Ok(verdict.validity().exit_status()) } else { self.show(verdict) }
+        if !is_shown {
+            verdict.warnings.extend(identity);
+            return self.show(verdict);
+        }
+        if let Some((label, sentence)) = identity {
+            write_out(&format!("  {label:<10}  {sentence}\n")).map_err(Halt::because)?;
+        }
+        Ok(verdict.validity().exit_status())
     }
 
     /// A failing check is retried for minutes. This returns a run without those retries, provided

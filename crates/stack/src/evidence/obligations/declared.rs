@@ -48,6 +48,8 @@ impl Obligations {
             secrets: _,
             source: _,
             versions: _,
+            gaps: _,
+            checksum: _,
         } = system;
         let mut all = Self::default();
         all.require(Subject::Baseline, "the fault-free run did not finish".into());

@@ -67,7 +67,12 @@ impl Versions {
             system.programs.iter().filter(|it| matches!(it.role, Role::Machine | Role::Client))
         {
             let environment = Environment::of(system, program, &installed);
-            if let Some(preset) = program.preset {
+            if program.container.is_some() {
+                let images = program.containers().map(|container| &container.image);
+                versions
+                    .tools
+                    .extend(images.map(|image| format!("{} sha256:{}", image.name, image.id)));
+            } else if let Some(preset) = program.preset {
                 let version =
                     installed.server(preset).and_then(|it| environment.version(it.as_ref()));
                 let version =
@@ -227,10 +232,7 @@ impl Environment {
 }
 
 fn words(command: &Command) -> Vec<String> {
-    let templates = match command {
-        Command::Shell(line) => std::slice::from_ref(line),
-        Command::Words(words) => words,
-    };
+    let templates = command.templates();
     let line = Vec::from_iter(templates.iter().map(|it| it.fill(&|_| String::new()))).join(" ");
     // Other words are arguments, such as the `postgres` in `--user postgres`.
     let commands = line.split([';', '&', '|', '(', '\n']).flat_map(|command| {

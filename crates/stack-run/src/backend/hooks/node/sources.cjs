@@ -2,9 +2,9 @@
 
 "use strict";
 
-const { readFileSync } = require("node:fs");
+const { existsSync, readFileSync } = require("node:fs");
 const { SourceMap, findSourceMap } = require("node:module");
-const { dirname, resolve } = require("node:path");
+const { dirname, join, resolve } = require("node:path");
 const { fileURLToPath } = require("node:url");
 const { attempt } = require("./channel.cjs");
 const { codeOf } = require("./inspector.cjs");
@@ -15,6 +15,8 @@ const { NODE, PROJECT, UNKNOWN, ownerOf } = require("./packages.cjs");
 
 const NOWHERE = { owner: UNKNOWN, file: "", line: 0 };
 const BUNDLE_MARK = /^[ \t]*\/\/(#region)? \S*node_modules\/\S*$|__webpack_require__/m;
+/** The namespace before the path is a package's name, which may have a scope. */
+const BUNDLER_URL = /^(?:webpack|turbopack):\/\/(?:@[^/]+\/)?[^/]*\/+(?:\[project\]\/)?(.*)/;
 const MINIFIED_LINE_LENGTH = 2000;
 /** What compilers copy: `await`, a method's name, and the start of a string that is no enum. */
 const COPIED = /\bawait\b|(?<=\.)\w+(?=\()|(?<=\()(?!"[^"]*" \/\*)["'`][\w ]+/g;
@@ -59,7 +61,7 @@ function load(script, hash) {
   // Node.js only has the map if the program enabled source maps. Enabling them here would change
   // the program's own stack traces.
   const known = findSourceMap(script);
-  if (known) return mapped(known, dirname(file), linesOf(file));
+  if (known) return mapped(known, dirname(file), linesOf(file), "");
   // A loader such as ts-node compiles in memory.
   const text = readFileSync(file, "utf8");
   const isUnchanged =
@@ -88,18 +90,27 @@ function loadMap(url, directory, code) {
   const file = url.startsWith("data:") ? undefined : pathOf(decodeURI(url), directory);
   const bytes = file ? readFileSync(file) : Buffer.from(url.slice(url.indexOf(",") + 1), "base64");
   const payload = JSON.parse(bytes.toString());
-  const base = pathOf(payload.sourceRoot ?? "", file ? dirname(file) : directory);
-  return mapped(new SourceMap(payload), base, code);
+  const root = payload.sourceRoot ? `${payload.sourceRoot}/` : "";
+  return mapped(new SourceMap(payload), file ? dirname(file) : directory, code, root);
 }
 
 /**
  * @param {SourceMap} map
  * @param {string} directory
  * @param {string[]} code The lines of the script.
+ * @param {string} root The map's `sourceRoot`, unless Node.js has already applied it.
  * @returns {Locator}
  */
-function mapped(map, directory, code) {
+function mapped(map, directory, code, root) {
   const { sources, sourcesContent } = map.payload;
+  /** @type {Map<string, string>} */
+  const paths = new Map();
+  /** @param {string} source */
+  const fileOf = (source) => {
+    const path = paths.get(source) ?? sourcePath(root, source, directory);
+    paths.set(source, path);
+    return path;
+  };
   /** @type {Set<string> | undefined} */
   let edited;
   return (line, column) => {
@@ -107,16 +118,18 @@ function mapped(map, directory, code) {
     // The helpers that a compiler adds have no entries of their own.
     if (!("generatedLine" in entry) || entry.generatedLine !== line - 1) return NOWHERE;
     if (!entry.originalSource) return NOWHERE;
-    const file = pathOf(entry.originalSource, directory);
+    const file = fileOf(entry.originalSource);
     const place = { owner: ownerOf(file), file, line: entry.originalLine + 1 };
     if (place.owner !== PROJECT) return place;
     const source = linesOf(file);
+    // An image often has only the compiled code. splitbrain then looks in its build context.
+    if (source.length === 0 && process.env.SPLITBRAIN_IMAGE) return place;
     const current = source[entry.originalLine];
     const compiled = sourcesContent?.[sources.indexOf(entry.originalSource)];
     // If the script is its own source, a loader has just compiled it.
     const isStale = compiled
       ? split(compiled)[entry.originalLine] !== current
-      : code !== source && (edited ??= editedSources(map, directory, code)).has(file);
+      : code !== source && (edited ??= editedSources(map, fileOf, code)).has(file);
     return current === undefined || isStale ? NOWHERE : place;
   };
 }
@@ -125,22 +138,41 @@ function mapped(map, directory, code) {
  * The sources whose code is no longer where the map says. This is for maps without a copy of their
  * sources, such as those of tsc. File times cannot tell, because some of them are simulated.
  * @param {SourceMap} map
- * @param {string} directory
+ * @param {(source: string) => string} fileOf
  * @param {string[]} code
  */
-function editedSources(map, directory, code) {
+function editedSources(map, fileOf, code) {
   const edited = new Set();
   for (const [line, text] of code.entries()) {
     for (const { 0: copied, index = 0 } of text.matchAll(COPIED)) {
       const entry = map.findEntry(line, index);
       if (!("generatedLine" in entry) || !entry.originalSource) continue;
       if (entry.generatedLine !== line || entry.generatedColumn !== index) continue;
-      const file = pathOf(entry.originalSource, directory);
+      const file = fileOf(entry.originalSource);
       if (file.includes("/node_modules/")) continue;
       if (!linesOf(file)[entry.originalLine]?.includes(copied.replace(/^\W/, ""))) edited.add(file);
     }
   }
   return edited;
+}
+
+/**
+ * Bundlers name a source relative to the project, as in `webpack://shop/./src/app.js`, and some
+ * tools set `sourceRoot` to `/`. The project is then one of the directories above the map.
+ * @param {string} root
+ * @param {string} source
+ * @param {string} directory
+ */
+function sourcePath(root, source, directory) {
+  const name = (/^[\w-]+:/.test(source) ? source : root + source).replace(/\?\w*$/, "");
+  const inProject = BUNDLER_URL.exec(name)?.[1];
+  const direct = pathOf(inProject ?? name, directory);
+  if (inProject === undefined && (!root || existsSync(direct))) return direct;
+  const relative = inProject ?? source;
+  for (let parent = directory; ; parent = dirname(parent)) {
+    if (existsSync(join(parent, relative))) return join(parent, relative);
+    if (parent === dirname(parent)) return inProject ? resolve(relative) : direct;
+  }
 }
 
 /**

@@ -147,7 +147,7 @@ impl Database {
                 run.world.kill(host, DiskLoss::KeepAll);
             }
             run.world.hosts[host].is_interactive = true;
-            run.world.boot(host, Some(&session_command(&system.programs[server])));
+            run.world.boot(host, Some(&session_command(system, server)));
             script = format!("{};\n{script}", tables::session_settings(dialect));
         }
         let (earlier, end) = (run.world.calls.made_by(host).len(), format!("{END}\n"));

@@ -1,0 +1,209 @@
+//! The output of `docker compose config --format json`.
+//!
+//! Compose has already merged the files, substituted the variables, read the env files and made the
+//! paths absolute, so each key has only one form.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub struct Project {
+    pub name: String,
+    pub services: BTreeMap<String, Service>,
+    pub secrets: BTreeMap<String, FileDefinition>,
+    pub configs: BTreeMap<String, FileDefinition>,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Service {
+    pub image: Option<String>,
+    pub build: Option<Build>,
+    pub entrypoint: Option<Vec<String>>,
+    pub command: Option<Vec<String>>,
+    /// A variable without a value is unset.
+    pub environment: BTreeMap<String, Option<String>>,
+    pub user: Option<String>,
+    pub working_dir: Option<String>,
+    pub ports: Vec<Port>,
+    pub expose: Vec<String>,
+    pub volumes: Vec<Volume>,
+    pub volumes_from: Vec<String>,
+    pub tmpfs: Vec<String>,
+    pub secrets: Vec<FileReference>,
+    pub configs: Vec<FileReference>,
+    pub healthcheck: Option<HealthCheck>,
+    pub depends_on: BTreeMap<String, Dependency>,
+    pub stop_signal: Option<String>,
+    #[serde(deserialize_with = "duration")]
+    pub stop_grace_period: Option<u64>,
+    pub container_name: Option<String>,
+    pub hostname: Option<String>,
+    pub links: Vec<String>,
+    pub networks: BTreeMap<String, Option<Network>>,
+    pub network_mode: Option<String>,
+    pub scale: Option<u16>,
+    pub deploy: Deploy,
+    #[serde(flatten)]
+    pub other_keys: BTreeMap<String, Value>,
+}
+
+#[derive(Deserialize, Default, Clone, PartialEq, Eq, Debug)]
+#[serde(default)]
+pub struct Build {
+    /// A directory, or the URL of a repository.
+    pub context: String,
+    pub dockerfile: Option<String>,
+    pub dockerfile_inline: Option<String>,
+    pub target: Option<String>,
+    pub network: Option<String>,
+    pub args: BTreeMap<String, Option<String>>,
+    pub additional_contexts: BTreeMap<String, String>,
+    pub secrets: Vec<FileReference>,
+    pub ssh: Vec<String>,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Port {
+    pub target: u16,
+    pub protocol: String,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Volume {
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub source: Option<String>,
+    pub target: String,
+    pub read_only: bool,
+    pub volume: VolumeOptions,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct VolumeOptions {
+    pub nocopy: bool,
+    pub subpath: Option<String>,
+}
+
+/// A secret or a config.
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct FileDefinition {
+    pub file: Option<PathBuf>,
+    pub content: Option<String>,
+    pub environment: Option<String>,
+}
+
+#[derive(Deserialize, Default, Clone, PartialEq, Eq, Debug)]
+#[serde(default)]
+pub struct FileReference {
+    pub source: String,
+    pub target: Option<String>,
+}
+
+/// Times are in nanoseconds. The aliases are the names in an image's config.
+#[derive(Deserialize, Default, Clone, Debug)]
+#[serde(default)]
+pub struct HealthCheck {
+    #[serde(alias = "Test")]
+    pub test: Option<Vec<String>>,
+    #[serde(alias = "Interval", deserialize_with = "duration")]
+    pub interval: Option<u64>,
+    #[serde(alias = "Timeout", deserialize_with = "duration")]
+    pub timeout: Option<u64>,
+    pub disable: bool,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Dependency {
+    pub condition: String,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Network {
+    pub aliases: Vec<String>,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Deploy {
+    pub replicas: Option<u16>,
+    pub resources: BTreeMap<String, Value>,
+}
+
+impl Project {
+    pub fn parse(json: &str) -> Result<Self> {
+        // Compose doubles every dollar sign, so that its output is a valid Compose file again.
+        serde_json::from_str(&json.replace("$$", "$")).context("unexpected output from Compose")
+    }
+
+    /// Whether another service waits for this one to exit.
+    pub fn is_task(&self, name: &str) -> bool {
+        let mut waits = self.services.values().filter_map(|service| service.depends_on.get(name));
+        waits.any(|dependency| dependency.condition == "service_completed_successfully")
+    }
+
+    /// The hostnames of a service, apart from its own name.
+    pub fn aliases(&self, name: &str) -> Vec<String> {
+        let Some(service) = self.services.get(name) else { return Vec::new() };
+        let networks = service.networks.values().flatten();
+        let own = networks.flat_map(|network| &network.aliases);
+        let own = own.chain(&service.container_name).chain(&service.hostname).map(String::as_str);
+        let links = self.services.values().flat_map(|other| &other.links);
+        let linked = links.filter_map(|link| link.strip_prefix(name)?.strip_prefix(':'));
+        own.chain(linked).filter(|alias| *alias != name).map(String::from).collect()
+    }
+}
+
+impl Service {
+    /// The TCP ports that it publishes, followed by those that it only exposes.
+    pub fn tcp_ports(&self) -> Vec<u16> {
+        let published = self.ports.iter().filter(|port| port.protocol != "udp");
+        let exposed = self.expose.iter().filter_map(|port| tcp_port(port));
+        published.map(|port| port.target).chain(exposed).collect()
+    }
+}
+
+/// Parses `80` or `80/tcp`.
+pub(crate) fn tcp_port(text: &str) -> Option<u16> {
+    text.trim_end_matches("/tcp").parse().ok()
+}
+
+fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    Ok(match Value::deserialize(deserializer)? {
+        Value::String(text) => nanoseconds(&text),
+        number => number.as_u64(),
+    })
+}
+
+/// Parses a duration as Go prints it, such as `1m30s` or `1.5s`.
+pub(crate) fn nanoseconds(text: &str) -> Option<u64> {
+    let is_digit = |letter: char| letter.is_ascii_digit() || letter == '.';
+    let numbers = text.split(|letter| !is_digit(letter)).filter(|part| !part.is_empty());
+    let units = text.split(is_digit).filter(|part| !part.is_empty());
+    numbers.zip(units).try_fold(0_u64, |total, (number, unit)| {
+        let scale: u64 = match unit {
+            "h" => 3_600_000_000_000,
+            "m" => 60_000_000_000,
+            "s" => 1_000_000_000,
+            "ms" => 1_000_000,
+            "us" | "µs" => 1_000,
+            "ns" => 1,
+            _ => return None,
+        };
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+        let thousandths: u64 = format!("{fraction:0<3.3}").parse().ok()?;
+        let whole = whole.parse::<u64>().ok()?.checked_mul(scale)?;
+        total.checked_add(whole)?.checked_add(thousandths * scale / 1_000)
+    })
+}

@@ -1,0 +1,150 @@
+//! Calls Docker or Podman, which accept the same commands.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+
+use anyhow::{Context, Result, bail};
+
+use crate::compose::{Build, FileDefinition};
+
+/// The variable that selects `docker`, `podman` or `none`.
+const VARIABLE: &str = "SPLITBRAIN_ENGINE";
+/// `podman compose` is left out, because it only passes its arguments to one of these.
+const COMPOSE_COMMANDS: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
+const ERROR_LINES_MAX: usize = 20;
+
+#[derive(Clone, Copy)]
+pub struct Engine(&'static str);
+
+impl Engine {
+    /// The first one that works. Docker's client is of no use without its daemon.
+    pub fn find() -> Result<Option<Self>> {
+        let choice = std::env::var(VARIABLE).unwrap_or_default().to_lowercase();
+        let works = |name: &&str| succeeds(Command::new(name).arg("version"));
+        Ok(match choice.as_str() {
+            "" => ["docker", "podman"].into_iter().find(works).map(Self),
+            "docker" => Some(Self("docker")),
+            "podman" => Some(Self("podman")),
+            "none" => None,
+            _ => bail!("{VARIABLE} must be docker, podman or none"),
+        })
+    }
+
+    /// Pulls an image unless it is present. Returns the engine's ID for it.
+    pub(crate) fn pull(self, name: &str) -> Result<String> {
+        let inspect = || self.run(&["image", "inspect", "--format", "{{.Id}}", "--", name]);
+        inspect().or_else(|_| {
+            announce(&format!("Pulling {name}"));
+            let pull = |name: &str| self.run(&["pull", "--quiet", "--", name]);
+            // Podman does not assume Docker Hub, as Compose files do.
+            let is_short = name.split_once('/').is_none_or(|(host, _)| !host.contains(['.', ':']));
+            match self.0 == "podman" && is_short && !name.starts_with("localhost/") {
+                true => pull(&format!("docker.io/{name}")),
+                false => pull(name).and_then(|_| inspect()),
+            }
+        })
+    }
+
+    /// Returns the engine's ID for the image.
+    pub(crate) fn build(
+        self,
+        build: &Build,
+        tag: &str,
+        secrets: &BTreeMap<String, FileDefinition>,
+    ) -> Result<String> {
+        announce(&format!("Building {tag}"));
+        let scratch = tempfile::tempdir()?;
+        let mut command = Command::new(self.0);
+        // An attestation has a timestamp, which would give every build a new ID.
+        command.env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1");
+        command.args(["build", "--tag", tag, "--iidfile"]).arg(scratch.path().join("id"));
+        if let Some(text) = &build.dockerfile_inline {
+            std::fs::write(scratch.path().join("Dockerfile"), text)?;
+            command.arg("--file").arg(scratch.path().join("Dockerfile"));
+        } else if let Some(file) = &build.dockerfile {
+            let is_local = Path::new(&build.context).is_absolute();
+            let directory = if is_local { Path::new(&build.context) } else { Path::new("") };
+            command.arg("--file").arg(directory.join(file));
+        }
+        // Podman's default format cannot hold a HEALTHCHECK.
+        command.args((self.0 == "podman").then_some("--format=docker"));
+        command.args(build_options(build, secrets)).args(["--", &build.context]);
+        checked(&format!("{} build", self.0), &mut command)?;
+        Ok(std::fs::read_to_string(scratch.path().join("id"))?.trim().into())
+    }
+
+    pub(crate) fn save(self, id: &str, archive: &Path) -> Result<()> {
+        let mut command = Command::new(self.0);
+        command.args(["save", "--output"]).arg(archive).arg(id);
+        checked(&format!("{} save", self.0), &mut command).map(drop)
+    }
+
+    fn run(self, args: &[&str]) -> Result<String> {
+        checked(&format!("{} {}", self.0, args[0]), Command::new(self.0).args(args))
+    }
+}
+
+/// Returns the merged files as JSON, or `None` if Compose is not installed. It needs no daemon.
+pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
+    let command = |words: &[&str]| {
+        let mut command = Command::new(words[0]);
+        command.args(&words[1..]);
+        command
+    };
+    let mut installed = COMPOSE_COMMANDS.into_iter();
+    let Some(words) = installed.find(|words| succeeds(command(words).arg("version"))) else {
+        return Ok(None);
+    };
+    let mut config = command(words);
+    for file in files {
+        config.arg("--file").arg(file);
+    }
+    config.args(["config", "--format", "json"]);
+    let name = format!("{} config", words.join(" "));
+    checked(&name, &mut config).map(Some).context("Compose 2 or later must accept the file")
+}
+
+fn build_options(build: &Build, secrets: &BTreeMap<String, FileDefinition>) -> Vec<String> {
+    let mut options = Vec::new();
+    options.extend(build.target.iter().map(|target| format!("--target={target}")));
+    options.extend(build.network.iter().map(|network| format!("--network={network}")));
+    options.extend(build.ssh.iter().map(|key| format!("--ssh={key}")));
+    for (name, value) in &build.args {
+        options.extend(value.iter().map(|value| format!("--build-arg={name}={value}")));
+    }
+    for (name, context) in &build.additional_contexts {
+        options.push(format!("--build-context={name}={context}"));
+    }
+    for reference in &build.secrets {
+        let id = reference.target.as_ref().unwrap_or(&reference.source);
+        options.extend(secrets.get(&reference.source).and_then(|secret| {
+            let file = secret.file.as_ref().map(|file| format!("src={}", file.display()));
+            let source = file.or_else(|| Some(format!("env={}", secret.environment.as_ref()?)))?;
+            Some(format!("--secret=id={id},{source}"))
+        }));
+    }
+    options
+}
+
+/// Returns a command's stdout. The error ends with the last lines of its output.
+fn checked(name: &str, command: &mut Command) -> Result<String> {
+    let output = command.stdin(Stdio::null()).output();
+    let Output { status, stdout, stderr } = output.with_context(|| format!("'{name}' failed"))?;
+    let [stdout, stderr] = [&stdout, &stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    if status.success() {
+        return Ok(stdout.trim().into());
+    }
+    let all = stdout.lines().chain(stderr.lines());
+    let lines = Vec::from_iter(all.filter(|line| !line.trim().is_empty()));
+    bail!("'{name}' failed:\n{}", lines[lines.len().saturating_sub(ERROR_LINES_MAX)..].join("\n"))
+}
+
+fn succeeds(command: &mut Command) -> bool {
+    command.stdin(Stdio::null()).output().is_ok_and(|output| output.status.success())
+}
+
+pub(crate) fn announce(step: &str) {
+    _ = writeln!(std::io::stderr(), "{}...", step.escape_debug());
+}

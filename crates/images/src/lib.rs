@@ -1,0 +1,25 @@
+//! Turns a Compose file and its images into directories that a simulated machine can run.
+//!
+//! Docker or Podman resolves the file, pulls and builds, because it knows the user's logins and
+//! mirrors. This crate only calls their documented commands, and unpacks what they save. Nothing
+//! here starts a container, and nothing here is a public API.
+//!
+//! `compose` describes the services, and `store` gets an `image` for each. It asks the `engine` for
+//! an `archive`, whose layers `unpack` flattens.
+
+#![doc(hidden)]
+#![expect(clippy::disallowed_methods, reason = "this crate runs programs and keeps a cache")]
+
+mod archive;
+pub mod compose;
+mod engine;
+mod image;
+mod store;
+#[cfg(test)]
+mod tests;
+mod unpack;
+
+pub use engine::{Engine, resolve_compose};
+pub use image::{Account, Config, Image};
+pub use store::{EXPORTS, Source, Store};
+pub use unpack::{BYTES_MAX, unpack_archive};

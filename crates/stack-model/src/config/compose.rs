@@ -1,0 +1,170 @@
+//! Reads the machines that run in containers: the services of a Compose file, and the entries of
+//! `[machines]` that have an `image` or `build` key.
+
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use splitbrain_images::compose::{Build, Project, Service};
+use splitbrain_images::{Source, Store};
+use splitbrain_machine::Machine;
+
+use super::container::{Container, Definition};
+use super::fields::{Entry, Fields, Parsed};
+use super::template::{OWN, is_in_names};
+use super::{mounts, server_images};
+
+/// The keys that choose an image.
+pub(super) const IMAGE_KEYS: [&str; 2] = ["image", "build"];
+const NAME_MAX: usize = 34;
+
+/// Gets a project's images. Without a directory, it can only report that it has none.
+#[derive(Default)]
+pub(super) struct Images {
+    directory: Option<PathBuf>,
+    store: OnceCell<Store>,
+}
+
+/// A Compose service that takes part in the test.
+pub(super) struct ComposeService {
+    /// Its name in `system.toml`.
+    pub(super) name: String,
+    pub(super) aliases: Vec<String>,
+    pub(super) container: Container,
+    pub(super) copies: u16,
+    pub(super) is_task: bool,
+    pub(super) dependencies: Vec<String>,
+}
+
+impl Images {
+    pub(super) fn of(directory: PathBuf) -> Self {
+        Self { directory: Some(directory), store: OnceCell::new() }
+    }
+
+    pub(super) fn directory(&self) -> &Path {
+        self.directory.as_deref().unwrap_or(Path::new(""))
+    }
+
+    /// The services, each after those that it depends on. `is_replaced` leaves a service out.
+    pub(super) fn services(
+        &self,
+        key: Entry<'_>,
+        machines: &Fields<'_>,
+        is_replaced: &dyn Fn(&str) -> bool,
+        gaps: &mut Vec<String>,
+    ) -> Parsed<Vec<ComposeService>> {
+        let project = self.store(key)?.compose(&key.texts()?).map_err(|why| key.failed(&why))?;
+        let mut services = Vec::new();
+        for (original, service) in &project.services {
+            let name = machine_name(original);
+            let copies = service.deploy.replicas.or(service.scale).unwrap_or(1);
+            if is_replaced(&name) || copies == 0 {
+                continue;
+            }
+            let fields = machines.read(&name, Entry::program)?.unwrap_or_default();
+            let source =
+                self.source(&name, &fields)?.unwrap_or_else(|| source_of(&project, original));
+            let mounts = mounts::of_service(self.directory(), &project, original, gaps);
+            let definition = Definition { name: name.clone(), service: service.clone(), mounts };
+            gaps.extend(mounts::ignored_settings(&name, service));
+            let mut aliases = project.aliases(original);
+            aliases.extend((name != *original).then(|| original.clone()));
+            services.push(ComposeService {
+                container: self.container(key, &source, definition.into())?,
+                is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),
+                dependencies: service.depends_on.keys().map(|name| machine_name(name)).collect(),
+                name,
+                aliases,
+                copies,
+            });
+        }
+        Ok(in_startup_order(services))
+    }
+
+    /// The container that an entry's own keys choose. `previous` supplies everything but the image.
+    pub(super) fn own_container(
+        &self,
+        entry: Entry<'_>,
+        tag: &str,
+        previous: Option<&Container>,
+    ) -> Parsed<Option<Container>> {
+        let Some(source) = self.source(tag, &entry.program()?)? else { return Ok(None) };
+        let new = || Definition { name: entry.key.into(), ..Definition::default() }.into();
+        let definition = previous.map_or_else(new, |container| container.definition.clone());
+        self.container(entry, &source, definition).map(Some)
+    }
+
+    fn source(&self, tag: &str, fields: &Fields<'_>) -> Parsed<Option<Source>> {
+        let image = fields.get("image").filter(|entry| entry.value.as_bool() != Some(false));
+        match (image, fields.get("build")) {
+            (Some(_), Some(build)) => Err(build.error("a machine takes either image or build")),
+            (Some(image), None) => Ok(Some(Source::named(image.text()?))),
+            (None, Some(build)) => {
+                let context = self.directory().join(build.text()?).display().to_string();
+                let tag = format!("splitbrain-{}", tag.to_lowercase());
+                Ok(Some(Source::Build { build: Build { context, ..Build::default() }, tag }))
+            }
+            (None, None) => Ok(None),
+        }
+    }
+
+    fn container(
+        &self,
+        entry: Entry<'_>,
+        source: &Source,
+        definition: Arc<Definition>,
+    ) -> Parsed<Container> {
+        let image = self.store(entry)?.image(source);
+        image.and_then(|image| Container::new(image, definition)).map_err(|why| entry.failed(&why))
+    }
+
+    fn store(&self, entry: Entry<'_>) -> Parsed<&Store> {
+        let why = "containers only work in a file that has been saved";
+        let directory = self.directory.as_ref().ok_or_else(|| entry.error(why))?;
+        Ok(self.store.get_or_init(|| Store::new(directory, Machine::try_one().is_err())))
+    }
+}
+
+/// The name that a Compose service has in `system.toml`. Its own name remains a hostname.
+pub fn machine_name(service: &str) -> String {
+    let name = service.replace(|letter| !is_in_names(letter), "-");
+    let is_reserved = name == "localhost" || OWN.iter().any(|(own, _)| *own == name);
+    let starts_with_letter = name.starts_with(|letter: char| letter.is_ascii_alphabetic());
+    let name = if is_reserved || !starts_with_letter { format!("service-{name}") } else { name };
+    name.chars().take(NAME_MAX).collect()
+}
+
+/// A service may use the image that another one builds.
+fn source_of(project: &Project, name: &str) -> Source {
+    let service = &project.services[name];
+    let builds_same = |other: &&Service| other.image.is_some() && other.image == service.image;
+    let build = service.build.as_ref();
+    let build =
+        build.or(project.services.values().filter(builds_same).find_map(|it| it.build.as_ref()));
+    let Some(build) = build else { return Source::Name(service.image.clone().unwrap_or_default()) };
+    // Services with the same build share one image.
+    let mut builders = project.services.iter().filter(|(_, other)| other.image.is_none());
+    let first = builders.find(|(_, other)| other.build.as_ref() == Some(build));
+    let default = format!("{}-{}", project.name, first.map_or(name, |(first, _)| first));
+    Source::Build {
+        build: build.clone(),
+        tag: service.image.clone().unwrap_or(default.to_lowercase()),
+    }
+}
+
+/// Databases come as early as they can, because many files rely on restarts instead of
+/// `depends_on`. Compose has already rejected cycles.
+fn in_startup_order(mut waiting: Vec<ComposeService>) -> Vec<ComposeService> {
+    let mut ordered = Vec::new();
+    while !waiting.is_empty() {
+        let names = BTreeSet::from_iter(waiting.iter().map(|service| &service.name));
+        let next = (0..waiting.len()).min_by_key(|index| {
+            let service = &waiting[*index];
+            let is_blocked = service.dependencies.iter().any(|name| names.contains(name));
+            (is_blocked, server_images::recognize(&service.container).is_none())
+        });
+        ordered.push(waiting.remove(next.unwrap_or(0)));
+    }
+    ordered
+}
