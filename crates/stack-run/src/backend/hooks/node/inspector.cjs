@@ -39,4 +39,14 @@ function codeOf(hash) {
   return post("Debugger.getScriptSource", { scriptId }).scriptSource;
 }
 
-module.exports = { codeOf, post, scripts, session };
+/**
+ * Before Node.js 20, only the inspector knows a script's hash.
+ * @param {string} script Its path or URL.
+ */
+function hashOf(script) {
+  session();
+  const urls = [script, require("node:url").pathToFileURL(script).href];
+  return [...scripts.values()].findLast(({ url }) => urls.includes(url))?.hash ?? "";
+}
+
+module.exports = { codeOf, hashOf, post, scripts, session };

@@ -5,6 +5,7 @@
 const { runInNewContext } = require("node:vm");
 const { frozen } = require("./channel.cjs");
 const { functionName } = require("./functions.cjs");
+const { hashOf } = require("./inspector.cjs");
 const { HOOK, NODE, PROJECT } = require("./packages.cjs");
 const { locatorOf } = require("./sources.cjs");
 
@@ -71,7 +72,7 @@ function frameOf(site) {
  * @returns {Frame}
  */
 function describe(site, script) {
-  const locate = locatorOf(script, () => site.getScriptHash());
+  const locate = locatorOf(script, () => site.getScriptHash?.() ?? hashOf(script));
   const place = locate(site.getLineNumber() ?? 0, site.getColumnNumber() ?? 0);
   const [line, column] = [site.getEnclosingLineNumber() ?? 0, site.getEnclosingColumnNumber() ?? 0];
   let name = site.getFunctionName() ?? "";
