@@ -1,4 +1,4 @@
-//! `cargo xtask dist`: builds the release archive, wheel and npm package in `target/dist`.
+//! `cargo xtask dist`: builds the release archive, packages and image in `target/dist`.
 //!
 //! PROBLEM     In its checkout, the program finds its sources and its compiled packages. So the
 //!             gate does not show that it works for somebody who has only downloaded it.
@@ -10,6 +10,7 @@
 //!             compiler replaces all other paths of this machine.
 //! READ NEXT   dist/packages.rs → user.rs → wallet.rs
 
+mod image;
 mod packages;
 mod platform;
 mod user;
@@ -46,17 +47,23 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     };
     let folder = tree.root.join(DIST);
     let archive = Archive { folder, name: format!("{PROGRAM}-{VERSION}-{target}") };
-    let has_exercise = !options.iter().any(|option| option == "--quick");
+    let is_quick = options.iter().any(|option| option == "--quick");
     let packages = cfg!(target_os = "linux").then(|| Packages::new(tree, &program)).transpose()?;
     let mut files = Vec::from(archive.files().map(|file| archive.folder.join(file)));
     files.extend(packages.iter().flat_map(|it| [it.wheel.clone(), it.npm.clone()]));
     let passed = archive.pack(tree, &program).and_then(|()| {
         packages.iter().try_for_each(|it| it.pack(tree, &program))?;
-        User::new(tree, &archive, packages.as_ref())?.tries(has_exercise)
+        User::new(tree, &archive, packages.as_ref())?.tries(!is_quick)
     });
     if !matches!(passed, Ok(true)) {
         files.iter().for_each(|file| _ = fs::remove_file(file));
         return passed;
+    }
+    if !is_quick {
+        match image::build(tree, &program, value("--base="))? {
+            Some(image) => files.push(image),
+            None => println!("image       not built, because neither Docker nor Podman is running"),
+        }
     }
     for file in files {
         let (name, size) = (file.strip_prefix(&tree.root)?.display(), file.metadata()?.len());

@@ -240,10 +240,11 @@ const CHORES: [Chore; 22] = [
     },
     Chore {
         name: "dist",
-        about: "builds and tests the release archive, wheel and npm package, in target/dist",
+        about: "builds and tests the release archive, packages and image, in target/dist",
         options: &[
             ("--program=FILE", "pack this program, and build none"),
-            ("--quick", "try no exercise: it compiles the library"),
+            ("--quick", "try no exercise and build no image"),
+            ("--base=IMAGE", "build the image on this one instead of debian:13-slim"),
             ("--tag=NAME", "refuse to begin unless this is the tag of the version"),
         ],
         run: dist::run,
