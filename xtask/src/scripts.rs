@@ -24,10 +24,11 @@ const PYTHON_PROGRAMS: [&str; 2] = [
     "crates/stack-run/src/backend/hooks/python/",
 ];
 /// The same, for the programs that import third-party libraries.
-const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 16] = [
+const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 17] = [
     "course/analysis/guided/ crates/stack/src/report/bug_report/",
     "crates/cli/tests/machines/python_lines/",
     "demos/clusters/*/",
+    "demos/compose/",
     "demos/django/",
     "demos/failover/",
     "demos/payments/",

@@ -46,8 +46,9 @@ fn a_project_file_in_place_of_a_node_leads_to_system_toml() {
     fs::create_dir_all(Path::new(HERE).join("webapp/ready")).unwrap();
     file("webapp/pyproject.toml", "[project]");
     file("webapp/ready/system.toml", "");
+    refuses(&["chaos", "webapp/compose.yml"], "splitbrain init webapp/system.toml");
     for command in ["sim", "chaos"] {
-        for name in ["compose.yml", "Dockerfile", "package.json", "pyproject.toml", ""] {
+        for name in ["Dockerfile", "package.json", "pyproject.toml", ""] {
             refuses(&[command, &format!("webapp/{name}")], "splitbrain init webapp/system.toml");
         }
         let hint = format!("system.toml:\n  splitbrain {command} webapp/ready/system.toml");

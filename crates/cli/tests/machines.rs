@@ -20,6 +20,8 @@ mod campaign;
 mod clients;
 #[path = "machines/code_report.rs"]
 mod code_report;
+#[path = "machines/containers.rs"]
+mod containers;
 #[path = "machines/deploy.rs"]
 mod deploy;
 #[path = "machines/failover.rs"]

@@ -1,6 +1,7 @@
 //! Calls Docker or Podman, which accept the same commands.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -13,6 +14,7 @@ use crate::compose::{Build, FileDefinition};
 const VARIABLE: &str = "SPLITBRAIN_ENGINE";
 /// `podman compose` is left out, because it only passes its arguments to one of these.
 const COMPOSE_COMMANDS: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
+const OWN_FILES: &str = "\n**/.splitbrain\nsystem.toml\n.env.visitor*\n";
 const ERROR_LINES_MAX: usize = 20;
 
 #[derive(Clone, Copy)]
@@ -60,19 +62,20 @@ impl Engine {
         // An attestation has a timestamp, which would give every build a new ID.
         command.env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1");
         command.args(["build", "--tag", tag, "--iidfile"]).arg(scratch.path().join("id"));
-        if let Some(text) = &build.dockerfile_inline {
-            std::fs::write(scratch.path().join("Dockerfile"), text)?;
-            command.arg("--file").arg(scratch.path().join("Dockerfile"));
-        } else if let Some(file) = &build.dockerfile {
-            let is_local = Path::new(&build.context).is_absolute();
-            let directory = if is_local { Path::new(&build.context) } else { Path::new("") };
-            command.arg("--file").arg(directory.join(file));
+        if Path::new(&build.context).is_absolute() {
+            let [dockerfile, ignore_file] = prepare_dockerfile(build, scratch.path())?;
+            command.arg("--file").arg(dockerfile);
+            if self.0 == "podman" {
+                command.arg("--ignorefile").arg(ignore_file);
+            }
+        } else {
+            command.args(build.dockerfile.iter().map(|file| format!("--file={file}")));
         }
         // Podman's default format cannot hold a HEALTHCHECK.
         command.args((self.0 == "podman").then_some("--format=docker"));
         command.args(build_options(build, secrets)).args(["--", &build.context]);
         checked(&format!("{} build", self.0), &mut command)?;
-        Ok(std::fs::read_to_string(scratch.path().join("id"))?.trim().into())
+        Ok(fs::read_to_string(scratch.path().join("id"))?.trim().into())
     }
 
     pub(crate) fn save(self, id: &str, archive: &Path) -> Result<()> {
@@ -104,6 +107,31 @@ pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
     config.args(["config", "--format", "json"]);
     let name = format!("{} config", words.join(" "));
     checked(&name, &mut config).map(Some).context("Compose 2 or later must accept the file")
+}
+
+/// Copies the Dockerfile into `scratch`, next to an ignore file that also lists splitbrain's files.
+/// Otherwise each test would change the context, and `COPY . .` would rebuild the image.
+fn prepare_dockerfile(build: &Build, scratch: &Path) -> Result<[PathBuf; 2]> {
+    let context = Path::new(&build.context);
+    let names =
+        build.dockerfile.as_deref().map_or(vec!["Dockerfile", "Containerfile"], |name| vec![name]);
+    let original = names.iter().map(|name| context.join(name)).find(|file| file.exists());
+    let original = original.unwrap_or_else(|| context.join(names[0]));
+    let text = match &build.dockerfile_inline {
+        Some(text) => text.clone().into_bytes(),
+        None => {
+            fs::read(&original).with_context(|| format!("failed to read {}", original.display()))?
+        }
+    };
+    let own_ignore_file = PathBuf::from(format!("{}.dockerignore", original.display()));
+    let candidates =
+        [own_ignore_file, context.join(".dockerignore"), context.join(".containerignore")];
+    let patterns = candidates.iter().find_map(|file| fs::read(file).ok()).unwrap_or_default();
+    let [dockerfile, ignore_file] =
+        ["Dockerfile", "Dockerfile.dockerignore"].map(|name| scratch.join(name));
+    fs::write(&dockerfile, text)?;
+    fs::write(&ignore_file, [&patterns, OWN_FILES.as_bytes()].concat())?;
+    Ok([dockerfile, ignore_file])
 }
 
 fn build_options(build: &Build, secrets: &BTreeMap<String, FileDefinition>) -> Vec<String> {

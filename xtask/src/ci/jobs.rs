@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 29] = [
+const QUEUED: [(&str, Steps, &str); 30] = [
     ("stack", steps::stack, "crates/machine/ crates/stack crates/cli/tests/machines"),
     ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
     (
@@ -106,6 +106,11 @@ const QUEUED: [(&str, Steps, &str); 29] = [
     ("dist", steps::dist, "action.yml tools/action/ crates/viewer/src/tour xtask/src/dist"),
     ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
     ("semver", steps::semver, "crates/ xtask/src/semver"),
+    (
+        "containers",
+        steps::containers,
+        "crates/images/ crates/machine/ crates/stack demos/compose/ crates/cli/tests/machines/containers",
+    ),
     (
         "python-lines",
         steps::python_lines,

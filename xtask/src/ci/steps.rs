@@ -43,6 +43,7 @@ const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";
+const CONTAINERS: &str = "test(/^containers::/)";
 const PYTHON_LINES: &str = "test(/^python_lines::(frameworks|a_hang|a_library)/)";
 const RUST_LINES: &str = "test(calls_through_rust_drivers_have_lines)";
 const SUGGESTIONS: &str = "test(the_shop_gets_suggestions)";
@@ -107,6 +108,7 @@ pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         DEMO_TYPES,
         EXPRESS,
         AXUM,
+        CONTAINERS,
         PYTHON_LINES,
         RUST_LINES,
         SUGGESTIONS,
@@ -279,6 +281,10 @@ pub(super) fn semver<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 pub(super) fn aarch64<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
     let remedy = "The virtual machine's logs are in target/aarch64.";
     vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh", test]), remedy)]
+}
+
+pub(super) fn containers<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", CONTAINERS, &[])
 }
 
 pub(super) fn python_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

@@ -32,7 +32,7 @@ fn a_draft_finds_the_double_charge_after_two_edits() {
     write(&here, "api/Dockerfile", "FROM python\nWORKDIR /app\nCOPY . .\nCMD python /app/app.py");
     check(
         &here,
-        "init system.toml",
+        "init system.toml --host",
         0,
         &["compose.yaml, api/Dockerfile", "python3 app.py", "--record"],
     );
@@ -68,7 +68,7 @@ exit 1"#;
     write(&here, "compose.yaml", compose);
     write(&here, "load.sh", script);
     write(&here, ".env", "NAME=orders");
-    check(&here, "init system.toml", 0, &["sh load.sh"]);
+    check(&here, "init system.toml --host", 0, &["sh load.sh"]);
     check(&here, "sim system.toml", 3, &["new orders in billing"]);
 }
 

@@ -31,7 +31,7 @@ time = "100ms"
 /// The user's own files, and the one that `init` keeps the visit's secrets in.
 const PRIVATE: [&str; 4] = [".env", ".env.visitor", "compose.yaml", "visit.har"];
 const COMMANDS: [(&str, i32); 6] = [
-    ("init draft.toml", 0),
+    ("init draft.toml --host", 0),
     ("init system.toml --har visit.har", 0),
     ("sim system.toml --seed 0 --observe --junit junit.xml", 1),
     ("sim system.toml --seed 0 --json", 1),

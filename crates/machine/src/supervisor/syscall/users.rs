@@ -85,7 +85,9 @@ fn change(kernel: &mut Kernel, call: &Call, kind: Kind, wanted: [Option<u32>; 3]
     let old = ids(kernel, call, kind)?;
     let is_root = ids(kernel, call, Kind::User)?.effective == 0;
     let is_own = |id: &u32| [old.real, old.effective, old.saved].contains(id);
-    if !is_root && !wanted.iter().flatten().all(is_own) {
+    // setpriv keeps root's capabilities while it changes the user, and changes the group last.
+    let has_capability = is_root || old.real == 0 && matches!(kind, Kind::Group);
+    if !has_capability && !wanted.iter().flatten().all(is_own) {
         return Err(Errno::PERM.into());
     }
     let [real, effective, saved] = wanted;

@@ -402,7 +402,7 @@ impl<'a> Bench<'a> {
             text.len() <= 1 << 20,
             "the list would make the file larger than its limit of 1 MiB; record a shorter visit"
         );
-        if let Some(why) = config::config_error(&text) {
+        if let Err(why) = self.destination.loader.parse(&text) {
             bail!("the list was not saved, because the file would be invalid: line {why}");
         }
         let mut changes = Changes::default();

@@ -12,7 +12,7 @@ use splitbrain_check::show::visible::{listed, shown};
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::dotenv::Variables;
 use splitbrain_stack_model::config::secrets::env_file;
-use splitbrain_stack_model::config::{self, AS_NUMBER, METHODS};
+use splitbrain_stack_model::config::{self, AS_NUMBER, Loader, METHODS};
 use splitbrain_stack_model::messages::http::{
     JsonStep, escape, form_decode, form_decode_template, is_json, json_scalar, map_json_scalars,
     map_literals,
@@ -93,7 +93,7 @@ pub fn move_secrets(file: &Path, only: Option<&str>, names: &[String]) -> Result
         summary +=
             &wrap("", &format!("Moved {variables} to {}, which Git ignores.", env_file(client)));
     }
-    if let Some(why) = config::config_error(&text) {
+    if let Err(why) = Loader::new(file)?.parse(&text) {
         bail!("cannot move the value, because {}:{why}", file.display());
     }
     changes.write(file, text.as_bytes())?;

@@ -4,4 +4,5 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 6379
 ENTRYPOINT ["setpriv", "--reuid=redis", "--regid=redis", "--clear-groups", "--"]
-CMD ["redis-server"]
+# The official image turns this off in its build.
+CMD ["redis-server", "--protected-mode", "no"]

@@ -1,0 +1,299 @@
+//! Compose files and images. Podman gets them from a store of its own, in which `build.sh` has put
+//! stand-ins for the official images.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+use super::shops::sh;
+use super::stack::{ROOT, read, write};
+use super::{SPLITBRAIN, folder, told};
+
+const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/machines/containers");
+
+/// The variables that make Podman use that store. The first use builds the images.
+static PODMAN: LazyLock<[(&str, String); 3]> = LazyLock::new(|| {
+    let store = Path::new(ROOT).canonicalize().expect("it exists").join("target/images");
+    std::fs::create_dir_all(&store).expect("it can be made");
+    let lock = std::fs::File::create(store.join("lock")).expect("it can be made");
+    lock.lock().expect("it can be locked");
+    let path = store.display();
+    if !store.join("storage.conf").exists() {
+        let roots = format!("graphroot = \"{path}/graph\"\nrunroot = \"{path}/run\"");
+        write(&store, "storage.conf", &format!("[storage]\ndriver = \"overlay\"\n{roots}\n"));
+    }
+    let variables = [
+        ("CONTAINERS_STORAGE_CONF", format!("{path}/storage.conf")),
+        ("BUILDAH_ISOLATION", "chroot".into()),
+        ("SPLITBRAIN_ENGINE", "podman".into()),
+    ];
+    let (status, text) = told(Command::new(format!("{FIXTURES}/build.sh")).envs(variables.clone()));
+    assert_eq!(status, 0, "{text}");
+    variables
+});
+
+/// Runs a shell command, in which `splitbrain` is the program under test.
+fn check(here: &Path, line: &str, status: i32, expected: &[&str]) -> String {
+    let script = format!("splitbrain() {{ '{SPLITBRAIN}' \"$@\"; }}\n{line}");
+    let mut shell = Command::new("sh");
+    let (actual, text) = told(shell.args(["-c", &script]).current_dir(here).envs(PODMAN.clone()));
+    assert_eq!(actual, status, "{line}: {text}");
+    for phrase in expected {
+        assert!(text.contains(phrase), "{line}: no {phrase:?} in {text}");
+    }
+    text
+}
+
+fn project(name: &str, files: &[(&str, &str)]) -> PathBuf {
+    let here = folder(&format!("containers-{name}"));
+    for (file, text) in files {
+        write(&here, file, text);
+    }
+    here
+}
+
+/// Its image has the same first layers in every test, so they are only built once.
+fn wallet(name: &str) -> PathBuf {
+    let here = project(name, &[]);
+    sh(&here, &format!("tar -cC {ROOT}/demos/compose --exclude .splitbrain . | tar -x"));
+    here
+}
+
+fn append(here: &Path, file: &str, text: &str) {
+    write(here, file, &(read(here.join(file)) + text));
+}
+
+#[test]
+fn the_wallets_double_charge_is_found_with_lines_and_rows_and_its_replay_is_checked() {
+    let here = wallet("wallet");
+    let report = ["ONCE-DUPLICATE", "app.py:7 in charge", "accounts[ann].balance 100000 → 99990"];
+    check(&here, "splitbrain sim compose.yaml", 1, &report);
+    let text = check(&here, "splitbrain replay 1", 1, &["identical"]);
+    assert!(!text.contains("setup") && !text.contains("Unpacking"), "{text}");
+    check(&here, "splitbrain replay 1 --at 10 -- psql -Atc 'table charges'", 0, &["client-1|10"]);
+    assert!(
+        read(here.join(".splitbrain/runs/latest/system-recipe.json"))
+            .contains("\"app\": \"sha256:")
+    );
+
+    let insert = "    sql.execute(\"insert into charges";
+    let once = "    sql.execute('lock charges; select from charges where id = %s', (id,))\n    \
+                if sql.rowcount:\n        return\n";
+    write(&here, "app.py", &read(here.join("app.py")).replace(insert, &format!("{once}{insert}")));
+    check(&here, "splitbrain replay 1", 0, &["What changed: the image of app (it was sha256:"]);
+}
+
+#[test]
+fn the_shops_race_is_found_in_node_behind_tini() {
+    let here = project("shop", &[]);
+    let left_out = "--exclude node_modules --exclude .splitbrain";
+    sh(&here, &format!("tar -cC {ROOT}/demos/shop/express {left_out} . | tar -x"));
+    sh(&here, &format!("cp {ROOT}/demos/shop/schema.sql {FIXTURES}/shop/* ."));
+    sh(
+        &here,
+        "npm ci --omit=dev --no-audit --no-fund --ignore-scripts; patch -p1 < bugs/lost-update.patch",
+    );
+    let report = ["RACE-DATA", "stock.js:", "stock[tea].available"];
+    check(&here, "splitbrain sim system.toml --only-races", 1, &report);
+}
+
+#[test]
+fn archives_run_without_an_engine_a_shell_or_glibc_beside_a_host_program() {
+    let config = r#"
+        machines.musl = { image = "musl.tar.gz", port = 80, run = "test ! -e /obsolete && chown web /etc && su web -c hello" }
+        machines.bare = { image = "bare.tar" }
+        clients.client = "curl -fs {musl} | grep 101 && curl -fs {bare} | grep 65532"
+    "#;
+    let bare = "FROM scratch\nCOPY --from=alpine:3 /bin/hello-static /\nUSER 65532\nEXPOSE 80\nCMD [\"/hello-static\"]";
+    let here = project("archives", &[("system.toml", config), ("Dockerfile", bare)]);
+    let save = "podman save alpine:3 | gzip > musl.tar.gz && podman build -t bare . && podman save --format oci-archive -o bare.tar bare";
+    check(&here, save, 0, &[]);
+    check(
+        &here,
+        "SPLITBRAIN_ENGINE=none splitbrain sim system.toml --seed 0",
+        0,
+        &["1 run passed"],
+    );
+    check(&here, "splitbrain chaos system.toml", 3, &["containers only run in a simulation"]);
+    write(&here, "bare.tar", "FROM scratch");
+    check(&here, "splitbrain sim system.toml", 3, &["system.toml:3", "it is not an image"]);
+    write(&here, "system.toml", &config.replace("bare.tar", "bare"));
+    check(
+        &here,
+        "SPLITBRAIN_ENGINE=none splitbrain sim system.toml",
+        3,
+        &["needs Docker or Podman"],
+    );
+}
+
+#[test]
+fn mounts_are_private_copies_and_what_differs_from_docker_is_named() {
+    let compose = r#"
+services:
+  fill:
+    image: alpine:3
+    command: sh -c 'cat /run/secrets/word > /www/index.html'
+    volumes: ["pages:/www"]
+    secrets: [word]
+  web.1:
+    image: alpine:3
+    command: sh -c 'echo changed > /notes/note && ! touch /config/new && ! ls /var/run/docker.sock && exec httpd -f -h /www'
+    volumes: ["pages:/www", "./notes:/notes", "./notes:/config:ro", "/var/run/docker.sock:/var/run/docker.sock"]
+    networks: { default: { aliases: [shop] } }
+    expose: [80]
+    mem_limit: 1g
+    depends_on: { fill: { condition: service_completed_successfully } }
+  worker:
+    image: alpine:3
+    command: sleep 1000
+    volumes: ["pages:/www"]
+    healthcheck: { test: "wget -qO- shop | grep $$WORD" }
+    environment: { WORD: sesame }
+    depends_on: [web.1]
+volumes: { pages: }
+secrets: { word: { file: word.txt } }
+"#;
+    let config = "compose = 'compose.yaml'\nclients.client = { in = 'worker', run = 'wget -qO- web.1 | grep sesame' }";
+    let here = project(
+        "mounts",
+        &[("compose.yaml", compose), ("system.toml", config), ("word.txt", "sesame")],
+    );
+    sh(&here, "mkdir notes && echo original > notes/note");
+    let gaps = [
+        "files that web-1 and worker exchange through the volume pages",
+        "web.1 with /var/run/docker.sock: no socket or device is ever mounted",
+        "web-1 with `mem_limit`",
+    ];
+    check(&here, "splitbrain sim system.toml --seed 0", 0, &gaps);
+    assert_eq!(read(here.join("notes/note")), "original\n");
+    write(&here, "word.txt", "other");
+    check(
+        &here,
+        "splitbrain sim system.toml --seed 0",
+        3,
+        &["word.txt changed", "worker is not ready", "health check"],
+    );
+}
+
+#[test]
+fn a_power_cut_only_loses_what_a_volume_has_not_synced() {
+    let service = format!("/usr/bin/python3 -S {ROOT}/crates/cli/tests/machines/service.py");
+    let config = format!(
+        r#"
+        env = {{ REDIS = "{{db.address}}", APP = "{{app.address}}" }}
+        machines.db = {{ image = "redis:7", settings = {{ appendonly = "yes", appendfsync = "no" }} }}
+        machines.app = "{service} serve"
+        clients.client = "{service} {{id}}"
+        checks.kept = {{ exactly-once = "add", in = "db", run = "redis-cli -u {{db}} smembers ids", within = "1s" }}
+        "#
+    );
+    let here = project("power", &[("system.toml", &config)]);
+    let cut = "splitbrain sim system.toml --runs 3 --inject at=1 for=1 power-cut db";
+    check(&here, cut, 1, &["ONCE-LOST"]);
+    write(&here, "system.toml", &config.replace("\"no\"", "\"always\""));
+    check(&here, cut, 0, &[]);
+}
+
+#[test]
+fn a_power_cut_restores_a_file_that_was_removed_from_a_volume() {
+    let script = "if [ -e /data/ready ]; then rm /data/file || exit 1; else touch /data/file /data/ready; fi; exec hello";
+    let compose = format!(
+        "services: {{ app: {{ image: 'alpine:3', volumes: [/data], expose: [80], command: [sh, -c, '{script}'] }} }}"
+    );
+    let config = "compose = 'compose.yaml'\nclients.client.requests = [{ get = '{app}/' }]";
+    let here = project("removed", &[("compose.yaml", &compose), ("system.toml", config)]);
+    // The service only starts if the file is there, which it is not after an ordinary crash.
+    let inject = "splitbrain sim system.toml --runs 3 --shrink 0 --inject at=0.5 for=0.1";
+    check(&here, &format!("{inject} crash app"), 1, &["can't remove '/data/file'"]);
+    check(&here, &format!("{inject} power-cut app"), 0, &[]);
+}
+
+#[test]
+fn a_deploy_rolls_out_another_image_and_a_database_starts_from_a_dump() {
+    let here = wallet("deploy");
+    sh(&here, "sed -i '/initdb.d/d' compose.yaml; gzip schema.sql; mkdir v2; cp Dockerfile v2");
+    sh(&here, "sed 's/set balance = balance/set funds = funds/' app.py > v2/app.py");
+    let deploy = r#"
+[machines]
+db.dump = "schema.sql.gz"
+app.copies = 2
+
+[deploy.v2]
+migrate = { in = "db", run = "psql {db} -c 'alter table accounts rename balance to funds'" }
+rollout.app.build = "v2"
+"#;
+    append(&here, "system.toml", deploy);
+    check(&here, "splitbrain sim system.toml --runs 2", 1, &["DEPLOY-", "balance"]);
+    sh(
+        &here,
+        "sed 's/^import json/import sys, json/' app.py > v2/app.py; sed -i '/^migrate/d' system.toml",
+    );
+    check(&here, "splitbrain sim system.toml --runs 1 --calm", 0, &["v2"]);
+}
+
+#[test]
+fn sqlite_in_a_volume_is_compared() {
+    let here = wallet("sqlite");
+    sh(&here, &format!("cp {FIXTURES}/sqlite/* ."));
+    let report = ["RACE-DATA", "app.py:", "likes"];
+    check(&here, "splitbrain sim system.toml --only-races", 1, &report);
+}
+
+#[test]
+fn an_edit_in_an_image_only_repeats_the_trials_of_its_request() {
+    let here = wallet("changed");
+    let note =
+        "def note(sql, id, amount):\n    sql.execute('select 1 from charges')\n\nclass Wallet";
+    let code = read(here.join("app.py")).replace("class Wallet", note);
+    let code = code.replace("charge(db.cursor()", "globals()[self.path[1:]](db.cursor()");
+    write(&here, "app.py", &code);
+    let config = r#"
+        compose = "compose.yaml"
+        clients.client.requests = [
+            { post = "{app}/charge", json = { id = "{unique}", amount = 10 } },
+            { post = "{app}/note", json = { id = "{unique}", amount = 10 } },
+        ]
+    "#;
+    write(&here, "system.toml", config);
+    let changed = "splitbrain sim system.toml --only-races --changed";
+    check(&here, changed, 0, &[]);
+    write(&here, "app.py", &code.replace("select 1", "select 2"));
+    check(&here, changed, 0, &["reused", "POST /note"]);
+}
+
+#[test]
+fn a_computer_that_cannot_simulate_exports_the_images_for_splitbrains_container() {
+    let here = wallet("export");
+    let restricted = "echo 0 > /proc/sys/user/max_user_namespaces && exec \"$0\" sim system.toml";
+    let native = format!("unshare --map-root-user --mount sh -c '{restricted}' '{SPLITBRAIN}'");
+    check(&here, &native, 3, &["docker run", "splitbrain sim system.toml"]);
+    // The container has no engine, and sees the project at another path.
+    let mounted = project("export-mounted", &[]);
+    sh(&here, &format!("cp -a . '{}' && rm schema.sql", mounted.display()));
+    let inside = "PATH=/nowhere SPLITBRAIN_ENGINE= splitbrain sim system.toml --shrink 0";
+    check(&mounted, inside, 1, &["ONCE-DUPLICATE", "app.py:7"]);
+}
+
+#[test]
+fn init_points_to_the_compose_file_unless_there_is_no_engine() {
+    let here = wallet("init");
+    sh(&here, "rm system.toml");
+    write(&here, "compose.override.yaml", "services: { admin: { image: adminer, ports: [8080] } }");
+    check(&here, "splitbrain sim compose.yaml", 2, &["admin left out", "--record"]);
+    let draft = read(here.join("system.toml"));
+    assert!(draft.contains(r#"compose = ["compose.yaml", "compose.override.yaml"]"#), "{draft}");
+    let har = r#"{"log": {"entries": [{"startedDateTime": "2025-01-01T00:00:00Z",
+        "request": {"method": "POST", "url": "http://localhost:8000/charge", "headers": [],
+            "postData": {"mimeType": "application/json", "text": "{\"id\": \"a\", \"amount\": 1}"}},
+        "response": {"status": 200, "headers": [], "content": {}}}]}}"#;
+    write(&here, "visit.har", har);
+    check(&here, "splitbrain init system.toml --har visit.har", 0, &[]);
+    check(&here, "splitbrain sim compose.yaml --only-races", 0, &["races"]);
+    for line in
+        ["SPLITBRAIN_ENGINE=none splitbrain init host.toml", "splitbrain init other.toml --host"]
+    {
+        check(&here, &format!("rm -f host.toml; {line}"), 0, &["PostgreSQL"]);
+    }
+    write(&here, "compose.yaml", "services: { app: { imaeg: x } }");
+    check(&here, "splitbrain sim system.toml", 3, &["system.toml:", "imaeg"]);
+}

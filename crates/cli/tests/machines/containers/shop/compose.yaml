@@ -1,0 +1,13 @@
+services:
+  db:
+    image: postgres:15
+    environment: { POSTGRES_PASSWORD: "it's $$ecret" }
+    volumes: ["./schema.sql:/docker-entrypoint-initdb.d/schema.sql"]
+  cache:
+    image: redis:7
+  app:
+    build: .
+    scale: 2
+    environment:
+      DATABASE_URL: postgres://postgres:it%27s%20%24ecret@db/postgres
+      REDIS_URL: redis://cache
