@@ -38,7 +38,7 @@ pub enum Source {
     /// A path relative to the project.
     Archive(String),
     Build {
-        build: Build,
+        build: Box<Build>,
         tag: String,
     },
 }

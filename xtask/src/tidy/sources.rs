@@ -29,7 +29,7 @@ const AUTHORITY: [&str; 13] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 29] = [
+const IO_CRATES: [&str; 30] = [
     "crates/images/",
     "crates/machine/",
     "crates/stack/",

@@ -93,8 +93,8 @@ fn the_shops_race_is_found_in_node_behind_tini() {
         &here,
         "npm ci --omit=dev --no-audit --no-fund --ignore-scripts; patch -p1 < bugs/lost-update.patch",
     );
-    let report = ["RACE-DATA", "stock.js:", "stock[tea].available"];
-    check(&here, "splitbrain sim system.toml --only-races", 1, &report);
+    check(&here, "splitbrain sim system.toml --only-races", 1, &["RACE-DATA", "stock.js:11"]);
+    check(&here, "splitbrain replay latest", 1, &["stock[tea].available", "identical"]);
 }
 
 #[test]
@@ -270,7 +270,7 @@ fn a_computer_that_cannot_simulate_exports_the_images_for_splitbrains_container(
     // The container has no engine, and sees the project at another path.
     let mounted = project("export-mounted", &[]);
     sh(&here, &format!("cp -a . '{}' && rm schema.sql", mounted.display()));
-    let inside = "PATH=/nowhere SPLITBRAIN_ENGINE= splitbrain sim system.toml --shrink 0";
+    let inside = "PATH=/nowhere SPLITBRAIN_ENGINE= splitbrain sim system.toml --seed 1 --observe";
     check(&mounted, inside, 1, &["ONCE-DUPLICATE", "app.py:7"]);
 }
 

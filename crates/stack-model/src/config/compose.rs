@@ -71,7 +71,7 @@ impl Images {
             let mut aliases = project.aliases(original);
             aliases.extend((name != *original).then(|| original.clone()));
             services.push(ComposeService {
-                container: self.container(key, &source, definition.into())?,
+                container: self.container(key, &source, &definition.into())?,
                 is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),
                 dependencies: service.depends_on.keys().map(|name| machine_name(name)).collect(),
                 name,
@@ -92,7 +92,7 @@ impl Images {
         let Some(source) = self.source(tag, &entry.program()?)? else { return Ok(None) };
         let new = || Definition { name: entry.key.into(), ..Definition::default() }.into();
         let definition = previous.map_or_else(new, |container| container.definition.clone());
-        self.container(entry, &source, definition).map(Some)
+        self.container(entry, &source, &definition).map(Some)
     }
 
     fn source(&self, tag: &str, fields: &Fields<'_>) -> Parsed<Option<Source>> {
@@ -103,7 +103,7 @@ impl Images {
             (None, Some(build)) => {
                 let context = self.directory().join(build.text()?).display().to_string();
                 let tag = format!("splitbrain-{}", tag.to_lowercase());
-                Ok(Some(Source::Build { build: Build { context, ..Build::default() }, tag }))
+                Ok(Some(Source::Build { build: Build { context, ..Build::default() }.into(), tag }))
             }
             (None, None) => Ok(None),
         }
@@ -113,10 +113,10 @@ impl Images {
         &self,
         entry: Entry<'_>,
         source: &Source,
-        definition: Arc<Definition>,
+        definition: &Arc<Definition>,
     ) -> Parsed<Container> {
         let image = self.store(entry)?.image(source);
-        image.and_then(|image| Container::new(image, definition)).map_err(|why| entry.failed(&why))
+        image.and_then(|image| Container::new(&image, definition)).map_err(|why| entry.failed(&why))
     }
 
     fn store(&self, entry: Entry<'_>) -> Parsed<&Store> {
@@ -148,7 +148,7 @@ fn source_of(project: &Project, name: &str) -> Source {
     let first = builders.find(|(_, other)| other.build.as_ref() == Some(build));
     let default = format!("{}-{}", project.name, first.map_or(name, |(first, _)| first));
     Source::Build {
-        build: build.clone(),
+        build: build.clone().into(),
         tag: service.image.clone().unwrap_or(default.to_lowercase()),
     }
 }

@@ -58,7 +58,7 @@ impl fmt::Debug for Container {
 
 impl Container {
     /// Combines the two as Compose does.
-    pub(super) fn new(image: Arc<Image>, definition: Arc<Definition>) -> Result<Self> {
+    pub(super) fn new(image: &Arc<Image>, definition: &Arc<Definition>) -> Result<Self> {
         let (config, service) = (&image.config, &definition.service);
         let choose = |own: &Option<String>, default: &Option<String>| {
             [own, default].into_iter().flatten().find(|value| !value.is_empty()).cloned()
@@ -84,8 +84,8 @@ impl Container {
             stop_signal: signal_name(choose(&service.stop_signal, &config.stop_signal)),
             grace_period: service.stop_grace_period,
             health_check: health_check([&service.healthcheck, &config.healthcheck]),
-            image: image.clone(),
-            definition: definition.clone(),
+            image: Arc::clone(image),
+            definition: Arc::clone(definition),
         };
         container.mounts.shared_sort_by_key(|mount| mount.target.components().count());
         container.fill_volumes();

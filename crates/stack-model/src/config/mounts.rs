@@ -59,7 +59,7 @@ pub(super) fn of_service(
         match file(reference, definitions, directory.as_ref()) {
             Some(file) => mounts.push(file),
             None => {
-                gaps.push(format!("{name} with {}: its value is not available", reference.source))
+                gaps.push(format!("{name} with {}: its value is not available", reference.source));
             }
         }
     }

@@ -92,7 +92,7 @@ impl Syscall {
         Self { is_enabled: |behavior| behavior.loses_mapped_writes, ..self }
     }
 
-    pub(super) const fn to_hide_host(self) -> Self {
+    pub(super) const fn for_hidden_host(self) -> Self {
         Self { is_enabled: |behavior| behavior.hides_host, ..self }
     }
 

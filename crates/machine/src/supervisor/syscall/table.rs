@@ -86,9 +86,9 @@ const FILES: &[Syscall] = &[
     native(sys![faccessat, faccessat2], "dpo"),
     native(sys![fadvise64, readahead], "dll"),
     native(sys![getcwd], "xl"),
-    handle(sys![getdents64], "dxl", host::getdents64).to_hide_host(),
-    handle(sys![statfs], "p", host::statfs).to_hide_host(),
-    handle(sys![fstatfs], "d", host::statfs).to_hide_host(),
+    handle(sys![getdents64], "dxl", host::getdents64).for_hidden_host(),
+    handle(sys![statfs], "p", host::statfs).for_hidden_host(),
+    handle(sys![fstatfs], "d", host::statfs).for_hidden_host(),
     native(sys![readlinkat], "dpxl"),
     native(sys![umask], "o"),
     handle(sys![utimensat], "dpxx", attributes::utimensat).for_file_times(),
@@ -139,14 +139,14 @@ const PROCESSES: &[Syscall] = &[
     native(sys![get_robust_list, prctl, sched_getattr, sched_getparam], "dx"),
     handle(sys![getrlimit], "dx", |_, c| host::limit(c, c.args[0], c.args[1]))
         .when(IsOneOf(0, host::LIMITS))
-        .to_hide_host(),
+        .for_hidden_host(),
     handle(sys![setrlimit], "dx", |_, c| host::limit(c, c.args[0], 0))
         .when(IsOneOf(0, host::LIMITS))
-        .to_hide_host(),
+        .for_hidden_host(),
     handle(sys![prlimit64], "ddxx", |_, c| host::limit(c, c.args[1], c.args[3]))
         .when(IsOneOf(1, host::LIMITS))
-        .to_hide_host(),
-    handle(sys![uname], "x", host::uname).to_hide_host(),
+        .for_hidden_host(),
+    handle(sys![uname], "x", host::uname).for_hidden_host(),
     native(sys![set_tid_address], "x"),
     native(sys![capget, capset, clone, clone3, set_robust_list], "xx"),
     native(sys![execve], "pxx"),

@@ -219,11 +219,14 @@ impl<'a> Bench<'a> {
         let shift =
             system.date.map_or(today.saturating_sub(splitbrain_machine::wire::DEFAULT_DATE), |_| 0);
         let heartbeat = Heartbeat::start("starting your system");
+        let mut logs = None;
         let result = self.runner.interact(shift.cast_signed() * 1_000, |live| {
             drop(heartbeat);
             let urls = String::from_iter(proxy.urls.iter().map(|(name, url)| format!("  {url}  ({name})\n")));
             _ = write_out(&format!("\nOpen this in a private window, or point curl or Playwright at it:\n{urls}\nUse your app as a new visitor would. Press Ctrl-C when you are done.\n\n"));
-            proxy.record(live, self.client, &mut |event| recording.on_event(event))
+            let result = proxy.record(live, self.client, &mut |event| recording.on_event(event));
+            logs = recording.has_server_error.then(|| live.logs());
+            result
         });
         recording.finish();
         match result {
@@ -231,6 +234,11 @@ impl<'a> Bench<'a> {
             Ok(()) => write_out(&format!("Stopped at the limit of {REQUESTS_MAX} requests.\n"))?,
             Err(halt) if recording.visit.exchanges.is_empty() => return Err(error(halt, system)),
             Err(halt) => write_out(&format!("The recording ended: {:#}\n", error(halt, system)))?,
+        }
+        if let Some(logs) = logs {
+            let directory = log_directory();
+            splitbrain_stack::report::save_logs(&directory, &logs)?;
+            write_out(&format!("A request got a 5xx. The logs are in {}.\n", directory.display()))?;
         }
         if let Some(journal) = recording.journal.as_ref().filter(|journal| !journal.is_empty()) {
             write_out(&format!(
@@ -350,7 +358,7 @@ impl<'a> Bench<'a> {
             ))?;
             return Ok(0);
         };
-        let logs = Session::here(false).runs.with_file_name("logs");
+        let logs = log_directory();
         splitbrain_stack::report::save_logs(&logs, &replay.logs)?;
         let cause = match source {
             _ if difference.pass == 2 => {
@@ -412,6 +420,10 @@ impl<'a> Bench<'a> {
         self.is_saved.set(true);
         Ok(())
     }
+}
+
+fn log_directory() -> PathBuf {
+    Session::here(false).runs.with_file_name("logs")
 }
 
 fn journal_directory() -> PathBuf {

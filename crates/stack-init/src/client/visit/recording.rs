@@ -16,6 +16,7 @@ use crate::project::shell::quote;
 pub(super) struct Recording {
     pub(super) visit: Visit,
     pub(super) journal: Option<Journal>,
+    pub(super) has_server_error: bool,
 }
 
 impl Recording {
@@ -28,7 +29,7 @@ impl Recording {
             ));
         }
         let journal = Journal::create(directory).inspect_err(warn_about_journal).ok();
-        Self { visit: Visit::default(), journal }
+        Self { visit: Visit::default(), journal, has_server_error: false }
     }
 
     pub(super) fn on_event(&mut self, event: Event<'_>) -> ControlFlow<()> {
@@ -66,6 +67,7 @@ impl Recording {
     }
 
     fn add(&mut self, exchange: Exchange) {
+        self.has_server_error |= exchange.response.status >= 500;
         if !exchange.is_asset() {
             if exchange.live_connection().is_none() {
                 _ = write_out(&summary::exchange_line(&exchange));
