@@ -54,8 +54,9 @@ fn test_compose(mut options: Options) -> Result<u8> {
             .map(|_| Validity::Unknown.exit_status());
     }
     let text = splitbrain_runner::read_text(&options.file)?;
-    let is_listed =
-        text.lines().any(|line| line.contains(&name) && !line.trim_start().starts_with('#'));
+    let code = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let mut strings = code.flat_map(|line| line.split(['"', '\'']));
+    let is_listed = strings.any(|string| string.trim_start_matches("./") == name);
     ensure!(
         is_listed,
         "{file} does not use {name}; run 'splitbrain sim {file}', or set `compose` in it"

@@ -153,6 +153,30 @@ impl Project {
         waits.any(|dependency| dependency.condition == "service_completed_successfully")
     }
 
+    /// The services that wait for this one, directly or not.
+    pub fn dependents(&self, name: &str) -> Vec<String> {
+        let mut found = vec![name.to_owned()];
+        loop {
+            let next = self.services.iter().find(|(other, service)| {
+                !found.contains(other) && service.depends_on.keys().any(|it| found.contains(it))
+            });
+            let Some((next, _)) = next else { return found.split_off(1) };
+            found.push(next.clone());
+        }
+    }
+
+    /// A service without any health check that it only inherits by accident. A worker often has
+    /// the image of a web server, whose check would never pass.
+    pub fn effective(&self, name: &str) -> Service {
+        let mut service = self.services.get(name).cloned().unwrap_or_default();
+        let mut waits = self.services.values().filter_map(|other| other.depends_on.get(name));
+        let is_awaited = waits.any(|dependency| dependency.condition == "service_healthy");
+        if !is_awaited && service.tcp_ports().is_empty() {
+            service.healthcheck.get_or_insert(HealthCheck { disable: true, ..Default::default() });
+        }
+        service
+    }
+
     /// The hostnames of a service, apart from its own name.
     pub fn aliases(&self, name: &str) -> Vec<String> {
         let Some(service) = self.services.get(name) else { return Vec::new() };

@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 
 use crate::compose::{Build, FileDefinition};
 
@@ -15,6 +15,7 @@ const VARIABLE: &str = "SPLITBRAIN_ENGINE";
 /// `podman compose` is left out, because it only passes its arguments to one of these.
 const COMPOSE_COMMANDS: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
 const OWN_FILES: &str = "\n**/.splitbrain\nsystem.toml\n.env.visitor*\n";
+const QUOTED_VALUE: &str = "unterminated quoted value";
 const ERROR_LINES_MAX: usize = 20;
 
 #[derive(Clone, Copy)]
@@ -24,7 +25,11 @@ impl Engine {
     /// The first one that works. Docker's client is of no use without its daemon.
     pub fn find() -> Result<Option<Self>> {
         let choice = std::env::var(VARIABLE).unwrap_or_default().to_lowercase();
-        let works = |name: &&str| succeeds(Command::new(name).arg("version"));
+        let works = |name: &&'static str| {
+            // The package podman-docker installs Podman under Docker's name.
+            let version = Self(name).run(&["version"]);
+            version.is_ok_and(|text| *name == "podman" || !text.contains("Podman Engine"))
+        };
         Ok(match choice.as_str() {
             "" => ["docker", "podman"].into_iter().find(works).map(Self),
             "docker" => Some(Self("docker")),
@@ -97,7 +102,12 @@ pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
         command
     };
     let mut installed = COMPOSE_COMMANDS.into_iter();
-    let Some(words) = installed.find(|words| succeeds(command(words).arg("version"))) else {
+    // Compose 1 cannot print JSON.
+    let is_recent = |words: &&[&str]| {
+        let version = checked("version", command(words).args(["version", "--short"]));
+        version.is_ok_and(|version| !version.starts_with("1."))
+    };
+    let Some(words) = installed.find(is_recent) else {
         return Ok(None);
     };
     let mut config = command(words);
@@ -106,7 +116,12 @@ pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
     }
     config.args(["config", "--format", "json"]);
     let name = format!("{} config", words.join(" "));
-    checked(&name, &mut config).map(Some).context("Compose 2 or later must accept the file")
+    // An error in an env file quotes the value, which may be a secret.
+    let json = checked(&name, &mut config).map_err(|error| {
+        let text = error.to_string();
+        text.split_once(QUOTED_VALUE).map_or(error, |(start, _)| anyhow!("{start}{QUOTED_VALUE}"))
+    });
+    json.map(Some)
 }
 
 /// Copies the Dockerfile into `scratch`, next to an ignore file that also lists splitbrain's files.
@@ -167,10 +182,6 @@ fn checked(name: &str, command: &mut Command) -> Result<String> {
     let all = stdout.lines().chain(stderr.lines());
     let lines = Vec::from_iter(all.filter(|line| !line.trim().is_empty()));
     bail!("'{name}' failed:\n{}", lines[lines.len().saturating_sub(ERROR_LINES_MAX)..].join("\n"))
-}
-
-fn succeeds(command: &mut Command) -> bool {
-    command.stdin(Stdio::null()).output().is_ok_and(|output| output.status.success())
 }
 
 pub(crate) fn announce(step: &str) {

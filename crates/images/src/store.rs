@@ -25,6 +25,9 @@ use crate::unpack::{BYTES_MAX, Unpacker};
 /// The directory in a project for what has been exported.
 pub const EXPORTS: &str = ".splitbrain/images";
 const COMPOSE_EXPORT: &str = "compose.json";
+const SINCE_EXPORT: &str = "since the export; run splitbrain outside this container again";
+/// A change to a file whose name starts like this needs no new export.
+const UNRELATED: [&str; 5] = [".splitbrain", ".git", "node_modules", "system.toml", ".env.visitor"];
 /// Above this size, the least recently used images are removed.
 const CACHE_BYTES_MAX: u64 = 10 << 30;
 // The contents of a cache entry. Using an entry updates the time of its size.
@@ -116,10 +119,10 @@ impl Store {
             "reading a Compose file needs 'docker compose' or 'docker-compose', but neither is installed",
         )?;
         let mut export: ComposeExport = serde_json::from_str(&text).context(COMPOSE_EXPORT)?;
-        ensure!(
-            export.checksum == checksum,
-            "the Compose file has changed since it was exported; run splitbrain outside this container again"
-        );
+        ensure!(export.checksum == checksum, "the Compose file has changed {SINCE_EXPORT}");
+        let mut env_files = children(&self.project);
+        env_files.retain(|file| file.to_string_lossy().contains(".env"));
+        ensure_unchanged(&env_files, &self.project.join(EXPORTS).join(COMPOSE_EXPORT))?;
         // The project may be mounted at another path.
         let [old, new] = [export.directory.clone(), self.project.display().to_string()]
             .map(|path| serde_json::Value::from(path).to_string().trim_end_matches('"').to_owned());
@@ -142,6 +145,9 @@ impl Store {
             (_, None) => {
                 let why = "it needs Docker or Podman, but neither is running";
                 ensure!(exported.exists(), "{why}. To do without, set `image` to a saved archive");
+                if let Source::Build { build, .. } = source {
+                    ensure_unchanged(&files_under(build.context.as_ref()), &exported)?;
+                }
                 self.add(&exported, source, scratch.path())?
             }
         };
@@ -197,6 +203,7 @@ impl Store {
         if self.is_exporting {
             self.exports()?;
             fs::copy(&archive, exported)?;
+            File::open(exported)?.set_modified(std::time::SystemTime::now())?;
         }
         let id = self.add(&archive, source, scratch)?;
         _ = symlink(&id, alias);
@@ -233,6 +240,32 @@ impl Store {
         fs::write(directory.join(".gitignore"), "*\n")?;
         Ok(directory)
     }
+}
+
+/// Without an engine, only the times of an image's sources can show that it is out of date.
+fn ensure_unchanged(sources: &[PathBuf], export: &Path) -> Result<()> {
+    let exported = export.metadata()?.modified()?;
+    for file in sources {
+        let is_newer = file.symlink_metadata()?.modified()? > exported;
+        ensure!(!is_newer, "{} has changed {SINCE_EXPORT}", file.display());
+    }
+    Ok(())
+}
+
+fn files_under(path: &Path) -> Vec<PathBuf> {
+    match path.symlink_metadata() {
+        Ok(file) if file.is_dir() => children(path).iter().flat_map(|it| files_under(it)).collect(),
+        Ok(_) => vec![path.into()],
+        Err(_) => Vec::new(),
+    }
+}
+
+fn children(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    let related = entries.filter(|entry| {
+        !UNRELATED.iter().any(|start| entry.file_name().to_string_lossy().starts_with(start))
+    });
+    related.map(|entry| entry.path()).collect()
 }
 
 fn cache_directory() -> Result<PathBuf> {

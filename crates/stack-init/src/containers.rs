@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use splitbrain_check::show::visible::shown;
 use splitbrain_images::compose::{Project, Service};
 use splitbrain_images::{Engine, resolve_compose};
@@ -30,7 +30,9 @@ pub(crate) fn draft(root: &Path, files: Vec<String>) -> Result<Option<ComposeDra
         return Ok(None);
     }
     let paths = Vec::from_iter(files.iter().map(|file| root.join(file)));
-    let Some(json) = resolve_compose(&paths)? else { return Ok(None) };
+    let advice = "Fix this, for example by copying .env.example to .env, or else pass --host";
+    let json = resolve_compose(&paths).map_err(|error| anyhow!("{error:#}\n{advice}"))?;
+    let Some(json) = json else { return Ok(None) };
     Ok(of_project(&Project::parse(&json)?, files))
 }
 

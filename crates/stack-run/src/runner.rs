@@ -5,7 +5,7 @@ mod test_cache;
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -37,7 +37,10 @@ impl NoSimulation {
         Self(match system.has_containers() {
             true => {
                 let name = system.file.file_name().unwrap_or_default().display();
-                let command = format!("{DOCKER_RUN} sim {name}");
+                let mut command = format!("{DOCKER_RUN} sim {name}");
+                if system.file.parent().is_some_and(|parent| parent != Path::new("")) {
+                    command.insert_str(0, "    # in the directory of the file\n");
+                }
                 format!(
                     "{why}\n  Your images are now in .splitbrain/images, so you can also use splitbrain's own container:\n{command}"
                 )

@@ -160,7 +160,7 @@ secrets: { word: { file: word.txt } }
     );
     sh(&here, "mkdir notes && echo original > notes/note");
     let gaps = [
-        "files that web-1 and worker exchange through the volume pages",
+        "files that web-1, worker and client exchange through the volume pages",
         "web.1 with /var/run/docker.sock: no socket or device is ever mounted",
         "web-1 with `mem_limit`",
     ];
@@ -173,6 +173,50 @@ secrets: { word: { file: word.txt } }
         3,
         &["word.txt changed", "worker is not ready", "health check"],
     );
+}
+
+#[test]
+fn services_start_as_in_docker_and_checks_see_their_live_volumes() {
+    let compose = r#"
+services:
+  conf:
+    image: alpine:3
+    command: sh -c 'echo protected-mode no > /conf/redis.conf'
+    volumes: ["conf:/conf"]
+  cache:
+    image: redis:7
+    command: redis-server /conf/redis.conf
+    volumes: ["conf:/conf:ro"]
+    depends_on: { conf: { condition: service_completed_successfully } }
+  app:
+    build: .
+    command: sh -c 'trap "" USR1; kill -USR1 0; echo start >> /shared/starts; nslookup mailer; exec hello'
+    volumes: ["shared:/shared"]
+    expose: [80]
+  worker:
+    build: .
+    scale: 2
+    command: sh -c 'test -e /id/name || hostname > /id/name; grep $$HOSTNAME /id/name && touch /shared/a /shared/b && exec sleep 1000'
+    volumes: ["shared:/shared", /id]
+    secrets: [key]
+  mail: { image: mailhog, container_name: mailer }
+volumes: { conf: , shared: }
+secrets: { key: { file: key.txt } }
+"#;
+    let config = r#"
+        compose = "compose.yaml"
+        stubs.mail = "smtp"
+        clients.client = { in = "worker", run = "wget -qO- app && echo QUIT | nc mailer {mail.port} | grep 220" }
+        checks.live = { in = "app", run = "test -e /shared/a && test $(wc -l < /shared/starts) = 2" }
+    "#;
+    let dockerfile = "FROM alpine:3\nHEALTHCHECK CMD wget -qO- localhost";
+    let files = [("compose.yaml", compose), ("system.toml", config), ("Dockerfile", dockerfile)];
+    let here = project("starting", &files);
+    write(&here, "key.txt", "Zq81mVd0pLx3Tt7w\n");
+    check(&here, "splitbrain sim system.toml --seed 0", 0, &["app, worker-1, worker-2 and client"]);
+    write(&here, "system.toml", &config.replace("wget -qO- app", "! cat /run/secrets/key"));
+    let text = check(&here, "splitbrain sim system.toml --seed 0", 1, &["***"]);
+    assert!(!text.contains("Zq81"), "{text}");
 }
 
 #[test]
@@ -272,6 +316,8 @@ fn a_computer_that_cannot_simulate_exports_the_images_for_splitbrains_container(
     sh(&here, &format!("cp -a . '{}' && rm schema.sql", mounted.display()));
     let inside = "PATH=/nowhere SPLITBRAIN_ENGINE= splitbrain sim system.toml --seed 1 --observe";
     check(&mounted, inside, 1, &["ONCE-DUPLICATE", "app.py:7"]);
+    append(&mounted, "app.py", "\n");
+    check(&mounted, inside, 3, &["app.py has changed since the export"]);
 }
 
 #[test]

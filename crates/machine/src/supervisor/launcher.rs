@@ -102,6 +102,8 @@ fn enter_container(root: &OsStr, args: &[OsString]) -> Result<Command> {
     let ([directory, variables @ ..], [_, words @ ..]) = args.split_at(end) else {
         bail!("too few arguments")
     };
+    // As in Docker, a signal to its own process group then only reaches the container.
+    rustix::process::setsid().context("setsid")?;
     rustix::process::chroot(root).context("chroot")?;
     std::fs::create_dir_all(directory)
         .and_then(|()| std::env::set_current_dir(directory))

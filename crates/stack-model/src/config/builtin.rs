@@ -101,9 +101,11 @@ impl Request {
             let clean = |text: &str| text.replace(|it: char| it.is_control() || it == ';', " ");
             cookies.set(scope, &clean(name), &clean(&expand(value, lookup)));
         }
+        // Frameworks that validate the Host header usually allow localhost.
+        let is_default_port = port == "80" && style == Style::Browser;
+        let host = if is_default_port { "localhost".into() } else { format!("localhost:{port}") };
         let defaults = [
-            // Frameworks that validate the Host header usually allow localhost.
-            ("Host", &*format!("localhost:{port}")),
+            ("Host", &*host),
             ("User-Agent", "splitbrain"),
             ("Accept", "*/*"),
             ("Connection", "close"),

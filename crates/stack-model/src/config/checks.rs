@@ -82,6 +82,7 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
     };
     let env = fields.read("env", Entry::variables)?.unwrap_or_default();
     let mut program = Program { role: Role::Check, env, ..program };
+    program.role = Role::Check;
     use_container(system, &mut program, &fields)?;
     Ok((check, Some(program)))
 }

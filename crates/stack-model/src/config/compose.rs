@@ -1,8 +1,8 @@
 //! Reads the machines that run in containers: the services of a Compose file, and the entries of
 //! `[machines]` that have an `image` or `build` key.
 
-use std::cell::OnceCell;
-use std::collections::BTreeSet;
+use std::cell::{OnceCell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -24,22 +24,28 @@ const NAME_MAX: usize = 34;
 pub(super) struct Images {
     directory: Option<PathBuf>,
     store: OnceCell<Store>,
+    /// The other hostnames of each service.
+    aliases: RefCell<BTreeMap<String, Vec<String>>>,
 }
 
 /// A Compose service that takes part in the test.
 pub(super) struct ComposeService {
     /// Its name in `system.toml`.
     pub(super) name: String,
-    pub(super) aliases: Vec<String>,
     pub(super) container: Container,
     pub(super) copies: u16,
     pub(super) is_task: bool,
     pub(super) dependencies: Vec<String>,
+    pub(super) dependents: Vec<String>,
 }
 
 impl Images {
     pub(super) fn of(directory: PathBuf) -> Self {
-        Self { directory: Some(directory), store: OnceCell::new() }
+        Self { directory: Some(directory), ..Self::default() }
+    }
+
+    pub(super) fn aliases(&self, machine: &str) -> Vec<String> {
+        self.aliases.borrow().get(machine).cloned().unwrap_or_default()
     }
 
     pub(super) fn directory(&self) -> &Path {
@@ -58,28 +64,49 @@ impl Images {
         let mut services = Vec::new();
         for (original, service) in &project.services {
             let name = machine_name(original);
+            let mut aliases = project.aliases(original);
+            aliases.extend((name != *original).then(|| original.clone()));
+            self.aliases.borrow_mut().insert(name.clone(), aliases);
             let copies = service.deploy.replicas.or(service.scale).unwrap_or(1);
             if is_replaced(&name) || copies == 0 {
                 continue;
             }
             let fields = machines.read(&name, Entry::program)?.unwrap_or_default();
-            let source =
-                self.source(&name, &fields)?.unwrap_or_else(|| source_of(&project, original));
+            let source = self.source(&name, &fields)?;
+            let source = source.map_or_else(|| self.with_bases(key, &project, original), Ok)?;
             let mounts = mounts::of_service(self.directory(), &project, original, gaps);
-            let definition = Definition { name: name.clone(), service: service.clone(), mounts };
+            let definition =
+                Definition { name: name.clone(), service: project.effective(original), mounts };
             gaps.extend(mounts::ignored_settings(&name, service));
-            let mut aliases = project.aliases(original);
-            aliases.extend((name != *original).then(|| original.clone()));
             services.push(ComposeService {
                 container: self.container(key, &source, &definition.into())?,
                 is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),
                 dependencies: service.depends_on.keys().map(|name| machine_name(name)).collect(),
+                dependents: project
+                    .dependents(original)
+                    .iter()
+                    .map(|it| machine_name(it))
+                    .collect(),
                 name,
-                aliases,
                 copies,
             });
         }
         Ok(in_startup_order(services))
+    }
+
+    /// The source of a service's image. Any services that it uses as a context are built first.
+    fn with_bases(&self, key: Entry<'_>, project: &Project, name: &str) -> Parsed<Source> {
+        let mut source = source_of(project, name);
+        let Source::Build { build, .. } = &mut source else { return Ok(source) };
+        for context in build.additional_contexts.values_mut() {
+            let service = context.strip_prefix("service:");
+            let Some(service) = service.filter(|it| project.services.contains_key(*it)) else {
+                continue;
+            };
+            let base = self.store(key)?.image(&self.with_bases(key, project, service)?);
+            *context = format!("docker-image://{}", base.map_err(|why| key.failed(&why))?.name);
+        }
+        Ok(source)
     }
 
     /// The container that an entry's own keys choose. `previous` supplies everything but the image.

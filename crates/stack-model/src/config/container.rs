@@ -15,6 +15,11 @@ use crate::time::SECOND;
 
 /// Where splitbrain's own commands, and those with an `in` key, find the project.
 pub(super) const PROJECT: &str = "/project";
+/// The prefix of the volumes that the Compose file names. The others start with their service.
+pub(super) const NAMED: &str = "+";
+/// A volume in one of these places only keeps a bind mount from hiding what the image has installed.
+const DEPENDENCIES: [&str; 7] =
+    ["node_modules", "vendor", ".venv", "venv", "target", "deps", "_build"];
 // Docker's defaults.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const HEALTH_CHECK_TIME: u64 = 30 * SECOND;
@@ -106,6 +111,19 @@ impl Container {
         })
     }
 
+    /// Whether each instance has its own volume of this name, even in Docker.
+    pub fn is_private_volume(name: &str) -> bool {
+        !name.starts_with(NAMED)
+    }
+
+    /// The contents of a file that is mounted into it.
+    pub(super) fn mounted_text(&self, path: &Path) -> Option<String> {
+        match &self.mount_of(path)?.source {
+            Source::Text(text) => Some(text.clone()),
+            _ => super::context::read_limited(&self.root().origin(path)?).ok(),
+        }
+    }
+
     /// Runs a line in the image's shell. Without a shell, it is only split into words.
     pub fn command_for(&self, line: &str) -> Vec<String> {
         let words = self.image.find(SHELL.as_ref()).is_none().then(|| shlex::split(line));
@@ -186,11 +204,13 @@ impl Container {
             let Source::Volume { name, initial: Initial::Image(_) } = &mount.source else {
                 continue;
             };
-            // A volume such as /app/node_modules only uncovers the image, and is too large to copy.
-            let uncovers = outer.iter().any(|other| {
+            let is_in_bind_mount = outer.iter().any(|other| {
                 matches!(other.source, Source::Directory(_))
                     && mount.target.starts_with(&other.target)
             });
+            // Dependencies are too large to copy.
+            let uncovers = is_in_bind_mount
+                && DEPENDENCIES.iter().any(|directory| mount.target.ends_with(directory));
             self.mounts[index].source = match self.image_directory(&mount.target) {
                 Some(directory) if uncovers => Source::Directory(directory),
                 directory => Source::Volume {

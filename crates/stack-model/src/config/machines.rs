@@ -57,11 +57,19 @@ pub(super) fn read(
     own.iter()
         .filter(|entry| !is_early(entry))
         .try_for_each(|entry| machine(system, *entry, images))?;
+    Ok(tasks)
+}
+
+/// Does what has to wait until all programs are known.
+pub(super) fn finish(system: &mut System, images: &Images) {
+    // A stub or a host program takes over the hostnames of the service that it replaces.
+    for program in system.programs.iter_mut() {
+        program.aliases = images.aliases(&program.name);
+    }
     if system.has_containers() {
         system.gaps.extend(mounts::shared(system));
         system.gaps.push(PERMISSIONS.into());
     }
-    Ok(tasks)
 }
 
 /// Adds a Compose service. `fallback` stands for it in errors, unless it has an entry of its own.
@@ -78,13 +86,14 @@ pub(super) fn add_service(
         service.container.definition.service.network_mode.as_deref() == Some("host");
     let mut program = in_container(system, entry, &fields, service.container)?;
     let is_needed = |other: &Program| {
+        let is_server_first = other.preset.is_some() && program.preset.is_none();
         service.dependencies.contains(&other.name)
-            || other.preset.is_some() && program.preset.is_none()
+            || is_server_first && !service.dependents.contains(&other.name)
     };
     let needed = system.programs.iter_enumerated().filter(|(_, other)| is_needed(other));
     let needed = Vec::from_iter(needed.map(|(id, _)| id).filter(|id| !program.needs.contains(id)));
     program.needs.extend(needed);
-    program.aliases = service.aliases;
+    program.dependents = service.dependents;
     program.publish = program.publish.or(program.port.filter(|_| uses_host_network));
     if service.is_task {
         program.role = Role::Setup;

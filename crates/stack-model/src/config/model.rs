@@ -97,6 +97,8 @@ pub struct Program {
     pub container: Option<Container>,
     /// Its other hostnames.
     pub aliases: Vec<String>,
+    /// The Compose services that wait for this one, directly or not.
+    pub dependents: Vec<String>,
     pub login: Login,
     /// What splitbrain runs in place of a process.
     pub builtin: Option<Builtin>,

@@ -7,9 +7,10 @@ use splitbrain_check::show::visible::listed;
 use splitbrain_images::compose::{FileDefinition, FileReference, Project, Service, Volume};
 use splitbrain_machine::container::{Initial, Mount, Source};
 
-use super::container::volume_name;
+use super::container::{NAMED, PROJECT, volume_name};
 use super::model::{Role, System};
 
+pub(super) const SECRETS: &str = "/run/secrets";
 /// Every machine has its own version of these.
 const SIMULATED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resolv.conf"];
 /// These describe the user's computer, and the machine would no longer be the same everywhere.
@@ -53,7 +54,7 @@ pub(super) fn of_service(
         let target = spec.split_once(':').map_or(spec.as_str(), |(target, _)| target);
         Mount { target: target.into(), source: Source::Temporary, is_read_only: false }
     }));
-    let secrets = service.secrets.iter().map(|secret| (secret, &project.secrets, "/run/secrets"));
+    let secrets = service.secrets.iter().map(|secret| (secret, &project.secrets, SECRETS));
     let configs = service.configs.iter().map(|config| (config, &project.configs, "/"));
     for (reference, definitions, directory) in secrets.chain(configs) {
         match file(reference, definitions, directory.as_ref()) {
@@ -81,13 +82,15 @@ pub(super) fn ignored_settings(name: &str, service: &Service) -> Option<String> 
         .then(|| format!("{name} with {}, which the simulation ignores", listed(&keys)))
 }
 
-/// Names each volume and directory that one machine can change, and another one mounts.
+/// Names each volume and directory that one program can change, and another one mounts.
 pub(super) fn shared(system: &System) -> Vec<String> {
     let mut users = BTreeMap::<String, (Vec<&str>, bool)>::new();
-    for host in system.hosts_in(Role::Machine) {
+    for host in system.hosts.keys().filter(|host| system.role(*host) != Role::Check) {
         let Some(container) = &system.program(host).container else { continue };
-        for mount in &container.mounts {
+        for mount in container.mounts.iter().filter(|mount| mount.target != Path::new(PROJECT)) {
             let name = match &mount.source {
+                // The setup passes its volumes on.
+                Source::Volume { .. } if system.role(host) == Role::Setup => continue,
                 Source::Directory(path) if path.starts_with(&container.image.stable_path) => {
                     continue;
                 }
@@ -111,9 +114,6 @@ pub(super) fn shared(system: &System) -> Vec<String> {
     };
     users.into_iter().map(describe).collect()
 }
-
-/// The prefix of the volumes that the Compose file names. The others start with their service.
-const NAMED: &str = "+";
 
 fn mount(root: &Path, service: &str, volume: &Volume, gaps: &mut Vec<String>) -> Option<Mount> {
     let target = Path::new("/").join(&volume.target);
@@ -143,17 +143,18 @@ fn mount(root: &Path, service: &str, volume: &Volume, gaps: &mut Vec<String>) ->
     Some(Mount { target, source, is_read_only: volume.read_only })
 }
 
-/// Docker would create a missing directory, which is usually meant for data.
+/// Docker would create a missing directory, which is usually meant for data. So is an empty one.
 fn bound(root: &Path, path: &Path) -> Option<Source> {
     let is_system = ["/", "/run", "/var/run"].map(Path::new).contains(&path)
         || SIMULATED[..3].iter().any(|directory| path.starts_with(directory));
     if is_system || path.extension().is_some_and(|extension| extension == "sock") {
         return None;
     }
-    match path.canonicalize() {
-        Ok(path) if path.is_dir() => Some(Source::Directory(path)),
-        Ok(path) => path.is_file().then_some(Source::File(path)),
-        Err(_) => {
+    let is_empty = path.read_dir().is_ok_and(|mut entries| entries.next().is_none());
+    match path.canonicalize().ok().filter(|_| !is_empty) {
+        Some(path) if path.is_dir() => Some(Source::Directory(path)),
+        Some(path) => path.is_file().then_some(Source::File(path)),
+        None => {
             let relative = path.strip_prefix(root).unwrap_or(path).to_string_lossy();
             let name = format!("{NAMED}{}", volume_name(&relative));
             Some(Source::Volume { name, initial: Initial::Empty })

@@ -138,6 +138,11 @@ pub(super) struct ImageConventions {
     pub(super) removed: Vec<String>,
     /// Words to put in front of the value of these variables.
     pub(super) prefixes: BTreeMap<String, String>,
+    /// The variable with the server's version, and the first major version that accepts them.
+    pub(super) prefixes_since: BTreeMap<String, u32>,
+    /// The variable or option that moves the data directory.
+    pub(super) data_variable: Option<String>,
+    pub(super) data_option: Option<String>,
 }
 
 fn template(text: &str) -> Template {

@@ -53,6 +53,9 @@ pub(super) fn use_container(
         program.container = Some(container.clone().with_project(&system.directory));
         program.env.splice(..0, owner.env.iter().cloned());
         program.needs.extend(&owner.needs);
+        if program.role == Role::Check && owner.role == Role::Machine && owner.has_disk {
+            program.disk_of = owner.hosts.first().copied();
+        }
     }
     Ok(())
 }

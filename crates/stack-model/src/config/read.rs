@@ -127,7 +127,10 @@ fn parse_with(text: &str, images: &Images) -> Result<System, String> {
             let (why, output) = why.split_once(OUTPUT_FOLLOWS).unwrap_or((&why, ""));
             let mut message =
                 format!("{}: {}\n    {}", number + 1, shown(why, 400), shown(&line, 76));
-            message.extend(output.lines().map(|line| format!("\n  | {}", shown(line, 400))));
+            for mut line in output.lines().map(String::from) {
+                Secrets::default().hide(&mut line);
+                message += &format!("\n  | {}", shown(&line, 400));
+            }
             message
         },
     )
@@ -184,6 +187,7 @@ fn system(file: Fields<'_>, images: &Images) -> Parsed<System> {
     for entry in file.table("accepted")?.0 {
         system.accepted.push(accepted::read(&system, entry)?);
     }
+    machines::finish(&mut system, images);
     finish(system, &file)
 }
 

@@ -1,9 +1,13 @@
 //! Collects the secrets in `system.toml` and its env files, before any program can print them.
 
+use std::path::Path;
+
 use regex_lite::Regex;
 
 use super::builtin::{AS_NUMBER, Builtin};
+use super::login::Login;
 use super::model::{Program, System};
+use super::mounts::SECRETS;
 use crate::text::secrets::{Secrets, is_unmistakable};
 
 /// `NAME=value` and `curl -u user:password` in a command.
@@ -12,9 +16,14 @@ const INLINE: &str = r#"(?:\b([A-Z][A-Z0-9_]*)"?\s*=\s*\\?["']?|\s(?:-u|--user)[
 /// `text` is the content of the file.
 pub fn collect(system: &mut System, text: &str) {
     let mut secrets = Secrets::default();
+    // A Compose file often uses the application's name as its password.
+    for program in system.programs.iter().filter(|program| program.container.is_some()) {
+        let Login { user, database, .. } = &program.login;
+        secrets.public.extend([&program.name, user, database].map(String::clone));
+    }
     // The names of programs appear all over a report.
     let mut add = |name: &str, value: &str| {
-        if system.target(value).is_none() {
+        if system.target(value).is_none() && !value.is_empty() {
             secrets.add_variable(name, value);
         }
     };
@@ -30,6 +39,10 @@ pub fn collect(system: &mut System, text: &str) {
     for container in system.programs.iter().flat_map(Program::containers) {
         for name in container.definition.service.environment.keys() {
             container.variables.get(name).into_iter().for_each(|value| add(name, value));
+        }
+        for secret in &container.definition.service.secrets {
+            let path = Path::new(SECRETS).join(secret.target.as_ref().unwrap_or(&secret.source));
+            add("SECRET", container.mounted_text(&path).unwrap_or_default().trim());
         }
     }
     for found in Regex::new(INLINE).expect("the pattern is valid").captures_iter(text) {

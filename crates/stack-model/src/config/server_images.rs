@@ -7,7 +7,6 @@ use regex_lite::Regex;
 use splitbrain_machine::container::{Initial, Source};
 
 use super::container::Container;
-use super::context::read_limited;
 use super::fields::{Fields, Parsed};
 use super::login::{self, Login};
 use super::presets::{PRESETS, Preset};
@@ -50,7 +49,11 @@ pub(super) fn configure(
         }
     }
     container.variables.retain(|name, _| !conventions.removed.contains(name));
-    for (name, prefix) in &conventions.prefixes {
+    let is_too_old = conventions.prefixes_since.iter().any(|(name, oldest)| {
+        let major = container.variables.get(name).and_then(|version| version.split('.').next());
+        major.and_then(|major| major.parse::<u32>().ok()).is_some_and(|major| major < *oldest)
+    });
+    for (name, prefix) in conventions.prefixes.iter().filter(|_| !is_too_old) {
         container.variables.entry(name.clone()).or_default().insert_str(0, prefix);
     }
     let [user, password, database] =
@@ -58,6 +61,13 @@ pub(super) fn configure(
     let password = password.or_else(|| option(container, conventions.password_option.as_ref()?));
     if password.is_none() {
         container.variables.extend(conventions.without_password.clone());
+    }
+    let data = conventions.data_variable.as_ref().and_then(|name| variable(container, name));
+    if let Some(directory) = data.or_else(|| option(container, conventions.data_option.as_ref()?)) {
+        let directory = container.directory.join(directory);
+        if container.path_on_disk(&directory).is_none() {
+            container.keep_on_disk(&directory);
+        }
     }
     // The user's own database is not part of the test, and is usually not even readable.
     for mount in &mut container.mounts {
@@ -73,11 +83,7 @@ pub(super) fn configure(
 fn variable(container: &Container, name: &str) -> Option<String> {
     let from_file = || {
         let path = container.variables.get(&format!("{name}_FILE"))?;
-        let text = match &container.mount_of(path.as_ref())?.source {
-            Source::Text(text) => text.clone(),
-            _ => read_limited(&container.root().origin(path.as_ref())?).ok()?,
-        };
-        Some(text.trim_end_matches('\n').into())
+        Some(container.mounted_text(path.as_ref())?.trim_end_matches('\n').into())
     };
     container.variables.get(name).filter(|value| !value.is_empty()).cloned().or_else(from_file)
 }
@@ -85,7 +91,8 @@ fn variable(container: &Container, name: &str) -> Option<String> {
 /// The value of a command-line option, which may be part of a shell command.
 fn option(container: &Container, name: &str) -> Option<String> {
     let after = |words: &[String]| words.iter().skip_while(|word| *word != name).nth(1).cloned();
-    after(&container.words).or_else(|| {
+    let joined = container.words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
+    joined.map(String::from).or_else(|| after(&container.words)).or_else(|| {
         let value = container.words.iter().find_map(|word| after(&shlex::split(word)?))?;
         let variable = value.strip_prefix('$').map(|name| name.trim_matches(['{', '}']));
         Some(variable.and_then(|name| container.variables.get(name)).unwrap_or(&value).clone())

@@ -15,7 +15,7 @@ mod shapes;
 mod tests;
 mod variables;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 pub use classify::Credential;
@@ -41,6 +41,8 @@ pub struct Secrets {
     labels: BTreeMap<String, String>,
     /// Whether the further secrets are only redacted after the run, as in older recipes.
     pub defers_further: bool,
+    /// Names that appear all over a report, so that hiding them would only give them away.
+    pub(crate) public: BTreeSet<String>,
 }
 
 /// The values that a text names as passwords, not counting tokens and keys.
@@ -77,7 +79,7 @@ pub fn is_unmistakable(value: &str) -> bool {
 impl Secrets {
     /// Remembers a secret, along with its decoded and JSON-escaped spellings.
     pub fn add(&mut self, value: &str) {
-        if self.known.contains(value) {
+        if self.known.contains(value) || self.public.contains(value) {
             return;
         }
         let url_decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
@@ -97,6 +99,9 @@ impl Secrets {
 
     /// Remembers a value that is certainly secret, in every encoding.
     pub fn declare(&mut self, value: &str) {
+        if self.public.contains(value) {
+            return;
+        }
         // A log has a separate entry for each line of a private key.
         let lines =
             value.lines().filter(|line| is_unmistakable(line) && !line.starts_with("-----"));
@@ -133,6 +138,7 @@ impl Secrets {
         self.further.extend(&other.further);
         self.has_punctuation |= other.has_punctuation;
         self.labels.extend(other.labels.clone());
+        self.public.extend(other.public.clone());
     }
 
     /// The secrets that cannot be mistaken for other text, and that `context` doesn't contain.
@@ -160,7 +166,7 @@ impl Secrets {
         for found in scan::find_classified(text) {
             // In `wrong PIN: user not found`, `user` is only hidden in that place.
             let value = &text[found.range];
-            if is_unmistakable(value) {
+            if is_unmistakable(value) && !self.public.contains(value) {
                 self.add_unescaped(value);
                 self.further.insert(value.into());
             }

@@ -536,7 +536,7 @@ impl Backend for Simulated<'_> {
         self.save_layer(host, self.disks.own_layer(host))?;
         self.try_ask(host, What::Save(directory.into()))?;
         if self.system.program(host).container.is_some() {
-            self.volumes.publish(directory, &self.disks.volumes(), true)?;
+            self.volumes.merge(self.system.program(host), directory, &self.disks.volumes())?;
         }
         Ok(())
     }
@@ -545,7 +545,7 @@ impl Backend for Simulated<'_> {
         if self.system.program(host).container.is_some() {
             let snapshot = self.disks.snapshot();
             self.try_ask(host, What::Save(snapshot.clone()))?;
-            return Ok(self.volumes.publish(&snapshot, &self.disks.volumes(), false)?);
+            return Ok(containers::publish(&snapshot, &self.disks.volumes())?);
         }
         let layer = self.disks.shared_layers().find(|layer| !layer.exists());
         self.save_layer(host, layer.expect("the list has no end"))

@@ -91,6 +91,14 @@ pub fn parse(system: &System, database: ProgramId, dialect: Dialect, printed: &s
         let (is_key, is_generated) = (is_key == 1, is_generated == 1);
         table.columns.push(Column { name, sql, kind, is_key, is_generated });
     }
+    // Many applications put their own name in front of every table, as in `directus_sessions`.
+    for table in tables.values_mut().filter(|table| !system.races.includes(&table.name)) {
+        let is_session = table.name.trim_end_matches('s').ends_with("session");
+        if is_session && table.columns.iter().any(|column| column.name == "user_agent") {
+            table.is_bookkeeping = true;
+            table.is_compared = false;
+        }
+    }
     tables.into_values().collect()
 }
 

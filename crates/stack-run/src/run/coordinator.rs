@@ -340,7 +340,9 @@ impl<'a> Run<'a> {
             WorldEvent::Misconfigured(_) if faults.any_fired => {}
             WorldEvent::Misconfigured(why) => world.halt(Halt::error(why)),
             WorldEvent::Failed(_, _, why) if self.phase == Phase::Start => {
-                world.halt(Halt::error(format!("{why}; 'splitbrain chaos' runs it in real time")));
+                let hint = "; 'splitbrain chaos' runs it in real time";
+                let hint = if self.system.has_containers() { "" } else { hint };
+                world.halt(Halt::error(format!("{why}{hint}")));
             }
             WorldEvent::Failed(host, id, why) => world.halt(Failure::new(id, why).at(host)),
         }

@@ -365,7 +365,7 @@ impl<'a> Bench<'a> {
                 "The list has to be repeatable, so move one-time steps to [setup], or put {number} into a value that must be unique."
             }
             ClientSource::Record { .. } => {
-                "It may need a value that a script computed, or a cookie from before the recording."
+                "It may need a value that a script computed, or a cookie from before the recording. It may also depend on the date, or on the port in the Host header."
             }
             ClientSource::Har { .. } => {
                 "The export must start before the login and include sensitive data, and [setup] must create the accounts and items that it uses."

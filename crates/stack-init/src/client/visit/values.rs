@@ -122,7 +122,7 @@ pub(super) fn is_usually_unique(name: &str, value: &str) -> bool {
     let name = words(name).join("_");
     is_account(&name, value)
         || is_uuid(value)
-        || regex!(r"(name|title|slug|subject|sku|idempotency_key)$").is_match(&name)
+        || regex!(r"(name|title|slug|subject|sku|idempotency(_key)?)$").is_match(&name)
             && !regex!(r"(first|last|operation|type|file|zone)_?name$").is_match(&name)
 }
 

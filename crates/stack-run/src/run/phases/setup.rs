@@ -162,6 +162,7 @@ fn presets_for(system: &System, step: ProgramId) -> Vec<ProgramId> {
         .programs
         .keys()
         .filter(|at| system.programs[*at].preset.is_some() && is_wanted(*at))
+        .filter(|at| !system.programs[step].dependents.contains(&system.programs[*at].name))
         .collect()
 }
 

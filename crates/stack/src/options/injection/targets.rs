@@ -51,7 +51,8 @@ pub(crate) fn caveats(system: &System, fault: &Fault) -> Vec<String> {
             format!("the injected {kind} skips the links to {it}, because of `survives`")
         }),
         select(true, &|it| fault.kind == FaultKind::PowerCut && !it.has_disk).map(|it| {
-            format!("a power cut only loses writes in {{data}}, which is not used by {it}")
+            let disk = if system.has_containers() { "a volume or {data}" } else { "{data}" };
+            format!("a power cut only loses writes in {disk}, which is not used by {it}")
         }),
         system
             .fault_limit
