@@ -63,7 +63,10 @@ def http(at: str, request: Request, timeout: float = float("inf")) -> Answer:
 
 
 def until(condition: Callable[[], bool], timeout: float = float("inf")) -> bool:
-    """Lets other requests run until the condition holds. Returns False after the timeout."""
+    """Lets other requests run until the condition holds. Returns False after the timeout.
+
+    The condition runs outside the request, so it cannot call the other functions here.
+    """
     return caller.until(condition, timeout)
 
 

@@ -8,11 +8,12 @@
 //! RULES       Generated pages are up to date. Links lead somewhere. Every page is in SUMMARY.md
 //!             under its title. Every term of the glossary is introduced once, with
 //!             `[**term**](glossary.md#term)`. Console examples show the real output. Commands name
-//!             existing nodes. Stills are equal to what the stage draws. Chapters end with three
-//!             questions, and their sources are links. Recorded figures show what the real servers
+//!             existing nodes. Stills are equal to what the stage draws. Chapters end with two
+//!             questions and a case, and their sources are links. Recorded figures show what the real servers
 //!             answer now, and each listing of SQL or Redis is a part of one.
 //! CAVEATS     Only people can say whether a page is easy to understand.
 
+mod cases;
 mod glossary;
 mod lessons;
 mod links;
@@ -29,6 +30,7 @@ use anyhow::{Context, Result, ensure};
 use crate::listing;
 use crate::tree::Tree;
 use crate::web;
+pub(crate) use cases::{CASE, RUNS as CASE_RUNS};
 pub(crate) use lessons::{BREAK, IDEAS, OPENING};
 use links::{Chapters, GLOSSARY};
 pub(crate) use predictions::PREDICT;
@@ -60,10 +62,12 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     texts.insert(GLOSSARY.into(), glossary);
     if let Some(program) = &program {
         let pages = texts.iter().filter(|(page, _)| is_run(page));
+        let own_cases = Vec::from_iter(pages.clone().flat_map(|(_, text)| cases::shown(text)));
         let shown: BTreeSet<_> = pages.flat_map(|(_, text)| figures(text)).collect();
         ensure!(web::is_installed(tree, "node"), "node is missing: install the package nodejs");
         let recordings = shown.iter().filter_map(|name| recorded::name(name));
         wrong.extend(recorded::play(tree, &Vec::from_iter(recordings), check)?);
+        wrong.extend(cases::play(tree, only.map(|_| &own_cases[..]), check)?);
         for name in shown {
             let Some(drawn) = scripts::render(tree, program, name)? else { continue };
             settle(tree, &format!("figures/{name}.svg"), &drawn, check, &mut wrong)?;
@@ -80,6 +84,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     }
     wrong.extend(lessons::lacks(&texts));
     wrong.extend(lessons::missing_from_map(&texts));
+    wrong.extend(cases::check(tree, &texts)?);
     wrong.extend(predictions::check(tree, &texts)?);
     wrong.extend(recorded::never_run(tree, &texts));
     let chapters = Chapters::read(&texts);

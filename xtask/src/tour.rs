@@ -7,6 +7,7 @@
 //! and styles, and `compiled.rs` maintains the files that need a Rust compiler.
 
 mod assets;
+mod cases;
 mod compiled;
 mod contents;
 pub(crate) mod frame;

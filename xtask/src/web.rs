@@ -13,8 +13,11 @@ use crate::tree::Tree;
 const TESTS: &str = "crates/viewer/tests/web";
 const SITE_TEST: &str = "crates/viewer/tests/web/site.js";
 /// These play the committed tour from disk, and need no Rust.
-const TOUR_TESTS: [&str; 2] =
-    ["crates/viewer/tests/web/tour.js", "crates/viewer/tests/web/scaling.js"];
+const TOUR_TESTS: [&str; 3] = [
+    "crates/viewer/tests/web/tour.js",
+    "crates/viewer/tests/web/tour-cases.js",
+    "crates/viewer/tests/web/scaling.js",
+];
 const FIGURES_TEST: &str = "crates/viewer/tests/web/figures.js";
 pub(crate) const PACKAGES: &str = "target/web";
 /// The programs that the tests need, each with its package in Debian.

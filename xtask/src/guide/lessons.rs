@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 
+use super::cases::CASE;
 use super::predictions::{PREDICT, Prediction};
 use super::{Wrong, program, scripts};
 use crate::tree::Tree;
@@ -48,8 +49,10 @@ pub(super) fn lacks(texts: &BTreeMap<String, String>) -> Vec<Wrong> {
         let Some((lesson, sources)) = text.split_once("\n## Sources\n") else { continue };
         let mut complain = |what| wrong.push(Wrong { page: page.clone(), line: 0, what });
         let last = lesson.rsplit("\n## ").next().unwrap_or_default();
-        if last.matches("<summary>Answer</summary>").count() != 3 {
-            complain("before the sources come three questions, with folded answers".into());
+        if last.matches("<summary>Answer</summary>").count() != 2 || !last.contains(CASE) {
+            complain(
+                "before the sources come two questions with folded answers, and a case".into(),
+            );
         }
         let names_ideas =
             |line: &str| line.starts_with(IDEAS) && line.contains("](big-picture.md#");
@@ -121,7 +124,7 @@ mod tests {
     #[test]
     fn a_chapter_has_questions_and_links() {
         let count = |text: String| lacks(&[("a.md".to_owned(), text)].into()).len();
-        let answers = "<summary>Answer</summary>\n".repeat(3);
+        let answers = "<summary>Answer</summary>\n".repeat(2) + CASE;
         let opening = format!("{OPENING}\n\n![a](figures/a.svg)\n\n</div>");
         let ideas = format!("{IDEAS} [a](big-picture.md#a)\n\n");
         let good = format!(
@@ -131,6 +134,7 @@ mod tests {
         assert_eq!(count(good.replace(&ideas, "")), 1);
         assert_eq!(count(good.replace(OPENING, &format!("Text.\n\n{OPENING}"))), 1);
         assert_eq!(count(good.replace("![a]", &format!("{PREDICT} Q?\n\n![a]"))), 1);
+        assert_eq!(count(good.replace(CASE, "")), 1);
         assert_eq!(count(good.replacen("Answer", "More", 1)), 1);
         assert_eq!(count(good.clone() + "- c\n"), 1);
         assert_eq!(count(format!("cx.sync(); // rule 4\n{good}")), 1);

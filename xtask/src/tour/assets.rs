@@ -14,7 +14,7 @@ const WEB: &str = "crates/viewer/web";
 /// The lock file pins its version, so every machine generates the same bytes.
 const ESBUILD: &str = "target/web/node_modules/.bin/esbuild";
 /// In the order of the cascade. Each widget's own styles come last.
-const STYLES: [&str; 10] = [
+const STYLES: [&str; 11] = [
     "theme.css",
     "chat/chat.css",
     "guide.css",
@@ -24,6 +24,7 @@ const STYLES: [&str; 10] = [
     "tour/tour.css",
     "tour/opening.css",
     "tour/map.css",
+    "cases/cases.css",
     "widgets/widgets.css",
 ];
 const GLOBAL: &str = "(globalThis.splitbrainAssets ??= {})";

@@ -8,10 +8,12 @@ use anyhow::{Context, Result};
 
 use super::contents::{Chapter, Contents, FRONT_PAGE, PathStep, SOURCES, file_of};
 use super::markdown::{self, Link, escape, split_fragment};
-use crate::guide::{self, BREAK, IDEAS, OPENING, PREDICT};
+use crate::guide::{self, BREAK, CASE, IDEAS, OPENING, PREDICT};
 use crate::manual::anchor;
 use crate::tree::Tree;
 
+const CASE_FALLBACK: &str = "Open this lesson in `tour/`";
+const QUIZ: &str = "<div data-quiz>";
 const SHORTCUTS: &str = "<div class=\"shortcuts\">";
 
 /// The content of a chapter's `<main>` element.
@@ -48,6 +50,11 @@ pub(super) fn assets(chapter: &Chapter) -> Vec<&'static str> {
     if figures.contains(&"scaling/board") {
         assets.push("scaling");
     }
+    if chapter.markdown.contains(QUIZ) {
+        assets.extend(["cases", "flashcards"]);
+    } else if chapter.markdown.contains(CASE) || chapter.name == FRONT_PAGE {
+        assets.push("cases");
+    }
     assets
 }
 
@@ -56,8 +63,9 @@ pub(super) fn searchable(chapter: &Chapter) -> String {
     let mut is_answer = false;
     let is_kept = |block: &&str| {
         is_answer |= block.contains("<summary>Answer</summary>");
-        let is_kept =
-            !is_answer && ![PREDICT, BREAK, IDEAS, "!["].iter().any(|it| block.starts_with(it));
+        let is_kept = !is_answer
+            && !block.starts_with(CASE_FALLBACK)
+            && ![PREDICT, BREAK, IDEAS, "!["].iter().any(|it| block.starts_with(it));
         is_answer &= !block.contains("</details>");
         is_kept
     };

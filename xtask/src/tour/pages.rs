@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::contents::{Chapter, Contents};
 use super::frame::{Frame, Neighbour, Page};
 use super::moved::Moves;
-use super::{Files, data_script, highlight, lesson, search};
+use super::{Files, cases, data_script, highlight, lesson, search};
 use crate::tree::Tree;
 
 const PLAYGROUND: &str = "<body class=\"alone\">\n\
@@ -37,6 +37,9 @@ pub(super) fn all(tree: &Tree) -> Result<Files> {
     Moves::read(tree, |old, new| is_in_guide(old) && is_in_guide(new))?.apply(&frame, &mut files);
     let mut files = highlight::apply(tree, &files)?;
     files.insert("assets/search.js".into(), data_script("search", &search_index(tree)?.into()));
+    files.insert("assets/cases.js".into(), data_script("cases", &cases::all(tree, &contents)?));
+    let flashcards = contents.chapters.iter().flat_map(cases::flashcards).collect();
+    files.insert("assets/flashcards.js".into(), data_script("flashcards", &flashcards));
     Ok(files)
 }
 

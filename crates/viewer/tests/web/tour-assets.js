@@ -21,7 +21,9 @@ const summary = readFileSync(new URL('../guide/src/SUMMARY.md', TOUR), 'utf8');
 export const PAGES = [...summary.matchAll(/\]\(([\w-]+)\.md\)/g)]
   .map(([, name]) => `${name === 'preface' ? 'index' : name}.html`);
 
-const REFERENCE_PAGES = ['how-to-use.html', 'map.html', 'cheat-sheet.html', 'glossary.html'];
+const REFERENCE_PAGES = [
+  'how-to-use.html', 'map.html', 'what-broke.html', 'cheat-sheet.html', 'glossary.html',
+];
 /** The front page and the lessons, which all open with a figure. */
 export const LESSONS = PAGES.filter(name => !REFERENCE_PAGES.includes(name));
 

@@ -56,8 +56,8 @@ export async function downloadPage(fragment, fileName) {
 export const embeddedFragment = () =>
   document.querySelector('meta[name=win]')?.getAttribute('content') ?? '';
 
-/** @param {string} html @param {string} fileName */
-export function download(html, fileName) {
-  const href = URL.createObjectURL(new Blob([html], { type: 'text/html' }));
+/** @param {string} text @param {string} fileName */
+export function download(text, fileName, type = 'text/html') {
+  const href = URL.createObjectURL(new Blob([text], { type }));
   h('a', { href, download: fileName }).click();
 }

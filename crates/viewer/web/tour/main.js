@@ -1,5 +1,6 @@
 /** The entry point of the tour's pages, which `cargo xtask tour` bundles as assets/guide.js. */
 import { refusal } from '../api.js';
+import { enableCases } from '../cases/mount.js';
 import { fill, h } from '../dom.js';
 import { followMove } from '../moved.js';
 import { SearchBox, searchOnServer } from '../search-box.js';
@@ -35,6 +36,7 @@ function startLesson() {
   }
   revealTarget();
   enableFigures();
+  void enableCases();
   enablePlayground();
   addLanguageTabs();
   enableButtons();

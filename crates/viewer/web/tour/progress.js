@@ -1,12 +1,12 @@
 /** Remembers how far the reader got in each lesson, and fills in the map on the front page. */
 import { fill, h } from '../dom.js';
-import { remembered } from '../stage/storage.js';
+import { remembered, shareOnDisk, sharedOnDisk } from '../stage/storage.js';
 
 const STORAGE_KEY = 'splitbrain-progress';
-/** The longest time for which browsers keep a cookie. */
-const COOKIE_AGE_S = 400 * 24 * 60 * 60;
 /** How long a heading must stay on screen to count as seen, which a jump to the end doesn't do. */
 const GLANCE_MS = 300;
+/** An import must not fill the cookie. */
+const LESSONS_MAX = 60;
 
 /** A lesson only ever moves forward through these states. */
 const STATES = /** @type {const} */ (['new', 'started', 'path', 'finished']);
@@ -16,17 +16,13 @@ const LABELS = { new: '', started: 'started', path: 'done for the path', finishe
 
 /** The state of each lesson, by file name. */
 function savedProgress() {
-  const prefix = `${STORAGE_KEY}=`;
-  const cookie = document.cookie.split('; ').find(entry => entry.startsWith(prefix));
-  return new URLSearchParams(cookie?.slice(prefix.length) ?? remembered(STORAGE_KEY) ?? '');
+  return new URLSearchParams(sharedOnDisk(STORAGE_KEY) ?? remembered(STORAGE_KEY) ?? '');
 }
 
 /** @param {URLSearchParams} progress */
 function save(progress) {
   remembered(STORAGE_KEY, String(progress));
-  // Firefox gives each file on disk its own local storage, but shares a directory's cookies.
-  if (location.protocol !== 'file:') return;
-  document.cookie = `${STORAGE_KEY}=${progress}; max-age=${COOKIE_AGE_S}; samesite=strict`;
+  shareOnDisk(STORAGE_KEY, String(progress));
 }
 
 /** @param {string} file @returns {State} */
@@ -41,6 +37,16 @@ function advance(file, state) {
   const progress = savedProgress();
   progress.set(file, state);
   save(progress);
+}
+
+export const lessonStates = () => Object.fromEntries(savedProgress());
+
+/** Unknown states are ignored. @param {Record<string, string>} lessons */
+export function addLessonStates(lessons) {
+  const pages = Object.keys(lessons).filter(file => /^[a-z-]{1,30}\.html$/.test(file));
+  for (const file of pages.slice(0, LESSONS_MAX)) {
+    advance(file, STATES.find(state => state === lessons[file]) ?? 'new');
+  }
 }
 
 /** Records that this lesson was opened, and when the reader has read up to one of its ends. */
@@ -127,7 +133,7 @@ function mapKey() {
 }
 
 function clearProgress() {
-  if (!confirm('Mark every lesson as unread? Your predictions and stars are kept.')) return;
+  if (!confirm('Mark every lesson as unread? Your predictions, cases and stars are kept.')) return;
   save(new URLSearchParams({ 'index.html': 'started' }));
   location.reload();
 }

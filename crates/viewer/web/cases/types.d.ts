@@ -1,0 +1,61 @@
+/** A step of a timeline, as guide/recorder/cases.py writes it. */
+interface CaseStep {
+  kind: 'call' | 'answer' | 'error' | 'note' | 'fault' | 'wait' | 'time';
+  from: string;
+  to?: string;
+  text: string;
+  reply?: string;
+  isLost?: boolean;
+}
+
+interface CaseRun {
+  lanes: string[];
+  steps: CaseStep[];
+  /** What the servers hold at the end. */
+  state: string[];
+}
+
+interface CaseFix {
+  text: string;
+  result: string;
+  isCorrect: boolean;
+  run: CaseRun;
+}
+
+interface Case {
+  name: string;
+  number: number;
+  topic: string;
+  reading: { href: string; title: string };
+  complaint: string;
+  background: string;
+  explanation: string;
+  run: CaseRun;
+  /** The steps that can be clicked, and those that are right. None is if nothing is broken. */
+  choices: number[];
+  mistakes: number[];
+  fixes: CaseFix[];
+}
+
+/** An answer to a case. The time is in minutes since 1970. */
+interface Attempt {
+  number: number;
+  minute: number;
+  isSolved: boolean;
+}
+
+interface Standing {
+  topic: string;
+  isMastered: boolean;
+  /** How many different cases have been solved. */
+  solved: number;
+  /** The minute at which a missed topic returns. */
+  due?: number;
+}
+
+/** A closing question of a lesson, as HTML. */
+interface Flashcard {
+  lesson: string;
+  question: string;
+  answer: string;
+}
