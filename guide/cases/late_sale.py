@@ -18,7 +18,7 @@ def publish() -> None:
     count = len(sales)
     if count == published:
         return
-    note(f"counts {count} sales for 9:00")
+    note(f"has seen {count} sales in all for 9:00")
     value = {"replace": f"{count}", "difference": f"n + {count - published}"}
     statement = f"UPDATE chart SET n = {value.get(env('mode'), f'n + {count}')} WHERE at = '9:00'"
     try:
