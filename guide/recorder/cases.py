@@ -64,9 +64,11 @@ class Case:
     folder: Path
 
     def record(self) -> Table:
-        source, original = self.source, self.run({}, {})
+        source = self.source
         fixes = source["fix"]
-        is_broken = "mistake" in source
+        self.check_values()
+        original = self.run({}, {})
+        is_broken = bool(source.get("mistake"))
         right = [fix for fix in fixes if fix.get("correct")]
         if len(right) != int(is_broken) or len(fixes) - len(right) < 1 + int(is_broken):
             raise Mistake("a bug needs one correct fix and two wrong ones, and no bug a wrong one")
@@ -83,13 +85,31 @@ class Case:
             "fixes": [self.record_fix(fix) for fix in fixes],
         }
 
+    def check_values(self) -> None:
+        """A fix has to change the code, and must leave the faults alone."""
+        code = self.source["code"]
+        scenario = self.source.get("scenario", {})
+        script = "".join(self.source.get(key, "") for key in ("headers", "setup", "steps"))
+        for name in [*code, *scenario]:
+            if f"<<{name}>>" not in script or name in code and name in scenario:
+                raise Mistake(f"{name} is unused, or is in both [code] and [scenario]")
+        for fix in self.source["fix"]:
+            is_known = fix["code"].keys() <= code.keys()
+            is_known &= fix.get("scenario", {}).keys() <= scenario.keys()
+            if not is_known or fix["code"].items() <= code.items():
+                raise Mistake(f"this fix changes nothing, or an unknown value: {fix['text']}")
+
     def record_fix(self, fix: Table) -> Table:
         run = self.run(fix, fix.get("scenario", {}))
         is_correct = fix.get("correct", False)
         has_harm = run.shows(fix.get("harm", self.source["harm"]))
         run.require(is_correct or has_harm, f"this wrong fix does no harm: {fix['text']}")
-        drawing = run.drawing(FIXED_STEPS_MAX)
-        return {"text": fix["text"], "result": fix["result"], "isCorrect": is_correct, "run": drawing}
+        return {
+            "text": fix["text"],
+            "result": fix["result"],
+            "isCorrect": is_correct,
+            "run": run.drawing(FIXED_STEPS_MAX),
+        }
 
     def require_pass(self, run: Run) -> None:
         tables = [self.source, *self.source["fix"]]

@@ -76,7 +76,12 @@ const QUEUED: [(&str, Steps, &str); 30] = [
         steps::analysis,
         "course/analysis/ crates/course/ crates/cli/tests/machines/analysis",
     ),
-    ("guide", steps::guide, "guide/ xtask/src/guide xtask/src/listing"),
+    (
+        "guide",
+        steps::guide,
+        "guide/ xtask/src/guide xtask/src/listing tour/assets/nodes.js crates/viewer/web/stage/ \
+         crates/viewer/tests/web/case-rows.js",
+    ),
     (
         "web",
         steps::web,

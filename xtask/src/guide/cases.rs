@@ -54,10 +54,11 @@ struct Choice {
 /// Picks from the choices of a question without reading them.
 type Strategy = fn(&[Choice]) -> Option<&Choice>;
 
-const STRATEGIES: [(&str, Strategy); 3] = [
+const STRATEGIES: [(&str, Strategy); 4] = [
     ("first", <[Choice]>::first),
     ("last", <[Choice]>::last),
     ("longest", |choices| choices.iter().max_by_key(|choice| (choice.length, choice.is_correct))),
+    ("shortest", |choices| choices.iter().min_by_key(|choice| (choice.length, !choice.is_correct))),
 ];
 
 /// The names of the cases that a lesson shows.
@@ -89,9 +90,14 @@ pub(super) fn check(tree: &Tree, texts: &BTreeMap<String, String>) -> Result<Vec
     if BTreeSet::from_iter(cases.iter().map(|case| case.number)) != (1..=cases.len()).collect() {
         problems.push(format!("number the cases from 1 to {}", cases.len()));
     }
-    let known = tree.text(TOPICS)?;
-    for topic in BTreeSet::from_iter(cases.iter().map(|case| &case.topic)) {
-        let count = cases.iter().filter(|case| case.topic == *topic).count();
+    if tree.ending(".json").filter(|file| file.starts_with(RUNS)).count() != cases.len() {
+        problems.push(format!("{RUNS} has a file without a case"));
+    }
+    let topics = tree.text(TOPICS)?;
+    let keys = topics.lines().filter_map(|line| line.strip_prefix("  ")?.split_once(": "));
+    let known = BTreeSet::from_iter(keys.map(|(key, _)| key.trim_matches('\'')));
+    for topic in &known | &cases.iter().map(|case| case.topic.as_str()).collect() {
+        let count = cases.iter().filter(|case| case.topic == topic).count();
         if !known.contains(topic) || count < CASES_PER_TOPIC_MIN {
             problems.push(format!("the topic {topic} is unknown, or has only {count} cases"));
         }
@@ -148,16 +154,16 @@ mod tests {
 
     #[test]
     fn no_position_or_length_may_beat_chance() {
-        let question = |correct: usize, longest: usize| {
-            let choice = |index| Choice {
-                length: usize::from(index == longest),
-                is_correct: index == correct,
-            };
+        let question = |correct: usize, lengths: [usize; 3]| {
+            let choice =
+                |index: usize| Choice { length: lengths[index], is_correct: index == correct };
             Vec::from_iter((0..3).map(choice))
         };
-        assert!(guessable("fix", &[question(0, 0), question(1, 0), question(2, 0)]).is_empty());
+        let fair = [0, 1, 2].map(|correct| question(correct, [3, 2, 1]));
+        assert!(guessable("fix", &fair).is_empty());
+        let unfair = [question(2, [1, 2, 3]), question(1, [1, 3, 2]), question(2, [3, 2, 1])];
         assert_eq!(
-            guessable("fix", &[question(2, 2), question(1, 1), question(2, 0)]),
+            guessable("fix", &unfair),
             [
                 "the last fix is right 2 times, but chance only 1",
                 "the longest fix is right 2 times, but chance only 1"

@@ -71,6 +71,12 @@ it('brings a missed idea back as another case after 2, 7 and 30 days', () => {
   assert.deepEqual([standing().isMastered, standing().due], [false, minute + 2 * DAY]);
 });
 
+it('never offers the missed case as its own review', () => {
+  const own = CASES.filter(item => item.topic === CASES[0].topic);
+  const attempts = own.map(({ number }, minute) => ({ number, minute, isSolved: minute > 0 }));
+  assert.deepEqual(dueCases(CASES, attempts, 2 * DAY), [own[1]]);
+});
+
 const PROGRESS = {
   attempts: [{ number: 3, minute: 29_000_000, isSolved: true }],
   lessons: { 'raft.html': 'finished' },

@@ -118,6 +118,20 @@ for (const start of [browser, firefox]) describe(start.name, () => {
     await shows('Review in 7 days');
   });
 
+  it('keeps a wrong step through a reload, and a paused round through another one', async () => {
+    const [paused, other] = [1, 2].map(seed => `what-broke.html#round=${encode(seed, 46)}`);
+    await open(paused);
+    const item = await shownCase();
+    const wrong = item.choices.find(step => !item.mistakes.includes(step));
+    await press(page, `${find('.diagram ol')}.children[${wrong}]`, '');
+    await shows('Your pick');
+    await open(other);
+    await answer(true);
+    await open(paused);
+    await shows('Case 2 of 10');
+    assert.equal(await page.run(`${find('.position i')}.dataset.solved`), 'false');
+  });
+
   it("plays a lesson's case by keyboard", async () => {
     await open('retries.html');
     const item = await shownCase();

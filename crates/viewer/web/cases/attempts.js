@@ -1,5 +1,6 @@
 /** Saves the reader's answers. They are only ever added to, so two copies merge without any loss. */
 import { remembered, shareOnDisk, sharedOnDisk } from '../stage/storage.js';
+import { DAY } from './review.js';
 
 const STORAGE_KEY = 'splitbrain-cases';
 /** A cookie holds 4 kB. */
@@ -31,14 +32,18 @@ function merged(attempts) {
   return [...distinct.values()].sort((left, right) => left.minute - right.minute);
 }
 
-/** Oldest first. */
-export function savedAttempts() {
+function allAttempts() {
   return merged([...parsed(remembered(STORAGE_KEY)), ...parsed(sharedOnDisk(STORAGE_KEY)), ...known]);
 }
 
+/** Oldest first. An answer from a clock that was far ahead would hold up its topic's reviews. */
+export const savedAttempts = () => allAttempts().filter(({ minute }) => minute <= currentMinute() + DAY);
+
+export const canSave = () => remembered(`${STORAGE_KEY}-probe`, '1') === '1';
+
 /** @param {Attempt[]} attempts */
 export function addAttempts(attempts) {
-  known = merged([...savedAttempts(), ...attempts]);
+  known = merged([...allAttempts(), ...attempts]);
   const entries = known.map(written);
   remembered(STORAGE_KEY, entries.join('.'));
   shareOnDisk(STORAGE_KEY, entries.slice(-SHARED_MAX).join('.'));

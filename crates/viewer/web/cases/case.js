@@ -41,6 +41,8 @@ export class CaseView {
     /** @param {number} step */
     const onChoose = step => {
       this.#step = step;
+      // The right step is about to be shown, so a reload must not undo the miss.
+      if (!this.#isStepRight) this.#record(false);
       if (this.#isBroken) this.#askForFix();
       else this.#finish();
     };
@@ -66,10 +68,14 @@ export class CaseView {
   /** @param {CaseFix} [fix] */
   #finish(fix) {
     this.#fix = fix;
-    const isSolved = this.#isStepRight && (fix?.isCorrect ?? true);
+    if (this.#isStepRight) this.#record(fix?.isCorrect ?? true);
+    this.#show(fix);
+  }
+
+  /** @param {boolean} isSolved */
+  #record(isSolved) {
     addAttempts([{ number: this.item.number, minute: currentMinute(), isSolved }]);
     this.options.onAnswer?.(isSolved);
-    this.#show(fix);
   }
 
   /** Plays the run with a fix, or shows the original one. @param {CaseFix} [shown] */
@@ -86,12 +92,14 @@ export class CaseView {
       const own = fix === this.#fix && h('i', null, ' (your pick)');
       return tab([fix.isCorrect ? '✓ ' : '✗ ', withCode(fix.text), own], fix);
     });
+    // In a round, coming back from the lesson would skip to the next case.
+    const link = h('a', { href: reading.href, target: this.options.next ? '_blank' : null }, reading.title);
     const isHalfRight = shown?.isCorrect && shown === this.#fix && !this.#isStepRight;
     fill(this.#prompt, this.#outcome(shown),
       isHalfRight && h('p', null, 'The case counts as missed, because you picked another step.'));
     fill(this.#actions,
       h('p', null, withCode(explanation)),
-      h('p', { className: 'reading' }, `${TOPICS[topic]} · `, h('a', { href: reading.href }, reading.title)),
+      h('p', { className: 'reading' }, `${TOPICS[topic]} · `, link),
       this.options.next,
       h('p', { className: 'others' }, this.#isBroken ? 'Watch each run:' : 'What if we changed it anyway?'),
       h('div', { className: 'fixes' }, tab('The original run'), tabs));

@@ -31,12 +31,12 @@ export function encode(seed, newest) {
   return `${code.slice(0, 4)}-${code.slice(4)}`;
 }
 
-/** Accepts any spelling of a code, or a link that ends in one. @param {string} text */
+/** Accepts any spelling of a code, or a link or sentence that ends in one. @param {string} text */
 function decode(text) {
-  const typed = text.slice(text.lastIndexOf('=') + 1).normalize('NFKC').toUpperCase();
-  const plain = typed.replace(/[\s\p{Pd}]/gu, '').replace(/O/g, '0').replace(/[IL]/g, '1');
+  const typed = text.split(/[=:]/).at(-1)?.normalize('NFKC').toUpperCase() ?? '';
+  const plain = typed.replace(/[\s\p{P}]/gu, '').replace(/O/g, '0').replace(/[IL]/g, '1');
   const isWellFormed = plain.length === CODE_LENGTH && [...plain].every(it => ALPHABET.includes(it));
-  if (!isWellFormed) throw new Error('A code has eight letters and digits, such as 7K3M-1E9Q.');
+  if (!isWellFormed) throw new Error('A code has eight letters and digits, such as 016J-1ENE.');
   const seed = valueOf(plain.slice(0, 4));
   const newest = valueOf(plain.slice(4, 6));
   const code = encode(seed, newest);

@@ -4,7 +4,8 @@ import { fill, h } from '../dom.js';
 import { asset } from '../site/assets.js';
 import { download } from '../stage/share.js';
 import { addLessonStates, lessonStates } from '../tour/progress.js';
-import { addAttempts, savedAttempts } from './attempts.js';
+import { addAttempts, currentMinute, savedAttempts } from './attempts.js';
+import { DAY } from './review.js';
 import { BYTES_MAX, ankiFile, progressFile, readProgress } from './transfer.js';
 
 /** @param {() => void} onImport */
@@ -43,11 +44,13 @@ async function importProgress(file) {
   try {
     if (file.size > BYTES_MAX) throw new Error('it is larger than the limit of 1 MiB');
     const { attempts, lessons } = readProgress(new Uint8Array(await file.arrayBuffer()));
+    const isFuture = attempts.some(({ minute }) => minute > currentMinute() + DAY);
+    if (isFuture) throw new Error("it has an answer from the future. Check this computer's clock");
     const before = savedAttempts().length;
     addAttempts(attempts);
     addLessonStates(lessons);
     const added = savedAttempts().length - before;
-    return `Added ${added} ${added === 1 ? 'answer' : 'answers'} to your progress.`;
+    return `Added ${added} ${added === 1 ? 'answer' : 'answers'} to your progress, and updated the map.`;
   } catch (error) {
     const cause = error instanceof Error ? error.message : error;
     return `Could not import ${file.name}, because ${cause}. Your progress is unchanged.`;

@@ -15,17 +15,21 @@ export function masteryList(cases, attempts) {
 
 /** @param {Standing} standing */
 function describe({ isMastered, solved, due }) {
-  if (isMastered) return { state: 'mastered', text: '★ Mastered' };
+  if (isMastered) return { state: 'mastered', text: '✓ Mastered' };
   if (due === undefined) return { state: 'new', text: solved ? `${solved} solved` : 'Not tried yet' };
-  const days = Math.ceil((due - currentMinute()) / DAY);
-  if (days <= 0) return { state: 'due', text: 'Review now' };
-  return { state: 'waiting', text: days === 1 ? 'Review within a day' : `Review in ${days} days` };
+  if (due <= currentMinute()) return { state: 'due', text: 'Review now' };
+  const days = Math.round((due - currentMinute()) / DAY);
+  return { state: 'waiting', text: days < 2 ? 'Review soon' : `Review in ${days} days` };
 }
 
 /** Adds a star to each lesson that has a solved case. @type {(cases: Case[], attempts: Attempt[]) => void} */
 export function markStations(cases, attempts) {
-  const latest = new Map(attempts.map(attempt => [attempt.number, attempt.isSolved]));
-  const solved = cases.filter(item => latest.get(item.number));
+  // Repeating an answer that has just been shown earns nothing.
+  const solved = cases.filter(item => {
+    const own = attempts.filter(attempt => attempt.number === item.number);
+    const missedAt = own.findLast(attempt => !attempt.isSolved)?.minute ?? -Infinity;
+    return own.some(attempt => attempt.minute > missedAt + DAY);
+  });
   const pages = new Set(solved.map(item => item.reading.href.split('#')[0]));
   for (const station of document.querySelectorAll('.map [data-page]')) {
     station.querySelector('.star')?.remove();

@@ -1,16 +1,13 @@
 /** The test's page. Its address says whether it shows the start, a round or a review. */
 import { fill, h } from '../dom.js';
-import { remembered } from '../stage/storage.js';
-import { currentMinute, savedAttempts } from './attempts.js';
+import { canSave, currentMinute, savedAttempts } from './attempts.js';
 import { CaseView } from './case.js';
-import { newCode, roundOf } from './code.js';
+import { ROUND_LENGTH, newCode, roundOf } from './code.js';
 import { fileButtons } from './files.js';
 import { masteryList } from './mastery.js';
 import { result } from './result.js';
 import { dueCases } from './review.js';
-
-/** The code of the latest round, a space, and a 1 or a 0 for each of its answers so far. */
-const STORAGE_KEY = 'splitbrain-round';
+import { addMark, latestCode, marksOf } from './rounds.js';
 
 export class Quiz {
   /** @param {HTMLElement} element @param {Case[]} cases */
@@ -47,8 +44,7 @@ export class Quiz {
 
   /** A reload, or a visit to a lesson, keeps the answers. @param {{ code: string, cases: Case[] }} round */
   #resume({ code, cases }) {
-    const saved = savedRound();
-    this.#play(cases, saved.code === code ? saved.marks.slice(0, cases.length) : [], code);
+    this.#play(cases, marksOf(code).slice(0, cases.length), code);
   }
 
   /** @param {Case[]} cases @param {boolean[]} marks @param {string} [code] */
@@ -60,14 +56,16 @@ export class Quiz {
       this.#show(result(answers, code), h('p', { className: 'buttons' }, links));
       return;
     }
+    const dots = cases.map((_, index) => h('i', { 'data-solved': marks[index] }));
     /** @param {boolean} isSolved */
     const onAnswer = isSolved => {
       marks.push(isSolved);
-      if (code) remembered(STORAGE_KEY, `${code} ${marks.map(Number).join('')}`);
+      dots[position].dataset.solved = String(isSolved);
+      if (code) addMark(code, position, isSolved);
     };
+    const advance = () => (code ? this.#resume({ code, cases }) : this.#play(cases, marks));
     const label = position + 1 < cases.length ? 'Next case' : 'See your result';
-    const next = h('button', { type: 'button', className: 'primary', onclick: () => this.#play(cases, marks, code) }, label);
-    const dots = cases.map((_, index) => h('i', { 'data-solved': marks[index] }));
+    const next = h('button', { type: 'button', className: 'primary', onclick: advance }, label);
     const header = h('div', { className: 'position' },
       h('h2', { tabIndex: -1 }, `${code ? 'Case' : 'Review'} ${position + 1} of ${cases.length}`),
       h('span', { ariaHidden: 'true' }, dots),
@@ -91,19 +89,22 @@ export class Quiz {
       fill(overview, h('p', { className: 'buttons' }, this.#startButtons(attempts)), masteryList(this.cases, attempts));
     };
     refresh();
-    fill(this.element, overview, this.#codeForm(typed, problem), fileButtons(refresh));
+    const warning = !canSave() && h('p', null, h('b', null, 'This browser blocks storage,'),
+      ' so export your progress before you leave.');
+    fill(this.element, warning, overview, this.#codeForm(typed, problem), fileButtons(refresh));
   }
 
   /** @param {Attempt[]} attempts */
   #startButtons(attempts) {
     const due = dueCases(this.cases, attempts, currentMinute()).length;
-    const { code, marks } = savedRound();
-    const canResume = code && !this.#problemWith(code);
-    const isFinished = canResume && marks.length >= roundOf(code, this.cases).cases.length;
+    const code = latestCode() ?? '';
+    const isKnown = !this.#problemWith(code);
+    const isPaused = isKnown && marksOf(code).length < ROUND_LENGTH;
     return [
+      isPaused && linkButton(`#round=${code}`, 'Continue your round'),
       due > 0 && linkButton('#review', `Review ${due} ${due === 1 ? 'idea' : 'ideas'}`),
-      linkButton('#round=new', 'Start a round'),
-      canResume && h('a', { href: `#round=${code}` }, isFinished ? 'Your last result' : 'Continue your round'),
+      isPaused ? h('a', { href: '#round=new' }, 'Start another round') : linkButton('#round=new', 'Start a round'),
+      isKnown && !isPaused && h('a', { href: `#round=${code}` }, 'Your last result'),
     ];
   }
 
@@ -120,11 +121,6 @@ export class Quiz {
     return h('form', { className: 'buttons', onsubmit },
       h('label', null, "A colleague's code ", input), h('button', null, 'Play their round'), status);
   }
-}
-
-function savedRound() {
-  const [code = '', digits = ''] = (remembered(STORAGE_KEY) ?? '').split(' ');
-  return { code, marks: [...digits].map(digit => digit === '1') };
 }
 
 /** @type {(href: string, label: string) => HTMLElement} */

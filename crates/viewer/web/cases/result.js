@@ -12,10 +12,13 @@ const COLORS = { page: '#12161b', ink: '#e6ebf2', muted: '#98a4b3', good: '#7dc2
 export function result(answers, code) {
   const rows = scores(answers).map(({ title, marks }) =>
     h('tr', null, h('th', { scope: 'row' }, title), h('td', null, marks.map(drawMark))));
-  const misses = answers.filter(answer => !answer.isSolved).map(({ item }) =>
+  // The later ideas build on the earlier ones.
+  const missed = Object.keys(TOPICS).flatMap(topic =>
+    answers.filter(({ item, isSolved }) => item.topic === topic && !isSolved));
+  const misses = missed.map(({ item }) =>
     h('li', null, h('a', { href: item.reading.href }, item.reading.title), h('small', null, `“${item.complaint}”`)));
   const advice = misses.length
-    ? [h('ul', null, misses), h('p', null, 'Each idea that you missed comes back in two days, as a different case.')]
+    ? [h('ol', null, misses), h('p', null, 'Each idea that you missed comes back in two days, as a different case.')]
     : h('p', null, 'Nothing. You solved them all.');
   return h('div', { className: 'result' },
     h('div', { className: 'card' },
@@ -23,7 +26,7 @@ export function result(answers, code) {
       h('table', null, h('tbody', null, rows)),
       code && h('p', null, 'Code for the same ten: ', h('code', null, code)),
       code && sharing(answers, code)),
-    h('div', null, h('h2', null, 'What to read'), advice));
+    h('div', null, h('h2', null, 'What to read, in this order'), advice));
 }
 
 /** @param {Answer[]} answers */
@@ -49,7 +52,7 @@ function sharing(answers, code) {
   const status = h('div', { role: 'status' });
   // A local address would be useless to anyone else.
   const place = isLocal()
-    ? `enter ${code} in splitbrain's tour/what-broke.html`
+    ? `open “What broke?” in splitbrain's guide, and enter the code: ${code}`
     : `${location.origin}${location.pathname}#round=${code}`;
   const squares = answers.map(answer => (answer.isSolved ? '🟩' : '🟥')).join('');
   const text = `What broke? ${headline(answers)}\n${squares}\nTry the same ten: ${place}`;

@@ -30,7 +30,8 @@ function standing(topic, attempts) {
     }
   }
   const solved = new Set(attempts.filter(attempt => attempt.isSolved).map(it => it.number)).size;
-  return { topic, solved, due: due(), isMastered: due() === undefined && solved >= SOLVED_MIN };
+  const isMastered = due() === undefined && solved >= SOLVED_MIN;
+  return { topic, solved, isMastered, due: due(), latest: latest?.number };
 }
 
 /**
@@ -42,8 +43,8 @@ export function dueCases(cases, attempts, now) {
   /** @param {Case} item */
   const recency = item => lastSeen.get(item.number) ?? -1;
   const due = standings(cases, attempts).filter(({ due = Infinity }) => due <= now);
-  return due.map(({ topic }) => {
-    const candidates = cases.filter(item => item.topic === topic);
+  return due.map(({ topic, latest }) => {
+    const candidates = cases.filter(item => item.topic === topic && item.number !== latest);
     return candidates.reduce((best, next) => (recency(next) < recency(best) ? next : best));
   });
 }

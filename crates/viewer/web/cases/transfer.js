@@ -3,6 +3,7 @@
 const FORMAT = 'splitbrain-progress';
 const VERSION = 1;
 export const BYTES_MAX = 1 << 20;
+const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 const MS_PER_MINUTE = 60_000;
 
 /** @typedef {{ attempts: Attempt[], lessons: Record<string, string> }} Progress */
@@ -15,7 +16,7 @@ export function progressFile({ attempts, lessons }) {
   return `${JSON.stringify({ format: FORMAT, version: VERSION, answers, lessons }, null, 1)}\n`;
 }
 
-/** Rejects the whole file if any part of it is damaged. @type {(bytes: Uint8Array) => Progress} */
+/** Rejects the whole file if any answer is damaged. @type {(bytes: Uint8Array) => Progress} */
 export function readProgress(bytes) {
   const file = parseJson(bytes);
   if (file?.format !== FORMAT) throw new Error('it is not a progress file from this guide');
@@ -28,7 +29,7 @@ export function readProgress(bytes) {
   const attempts = answers.map((answer, index) => {
     const minute = Math.floor(Date.parse(answer?.time) / MS_PER_MINUTE);
     const isValid = Number.isSafeInteger(answer?.case) && answer.case > 0 && minute > 0
-      && typeof answer.time === 'string' && typeof answer.solved === 'boolean';
+      && TIME.test(answer.time) && typeof answer.solved === 'boolean';
     if (!isValid) throw new Error(`answer ${index + 1} is damaged`);
     return { number: answer.case, minute, isSolved: answer.solved };
   });

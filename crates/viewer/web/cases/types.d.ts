@@ -51,6 +51,8 @@ interface Standing {
   solved: number;
   /** The minute at which a missed topic returns. */
   due?: number;
+  /** The case that was missed or last reviewed, which cannot be the next review. */
+  latest?: number;
 }
 
 /** A closing question of a lesson, as HTML. */
