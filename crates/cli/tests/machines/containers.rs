@@ -66,7 +66,7 @@ fn append(here: &Path, file: &str, text: &str) {
 #[test]
 fn the_wallets_double_charge_is_found_with_lines_and_rows_and_its_replay_is_checked() {
     let here = wallet("wallet");
-    let report = ["ONCE-DUPLICATE", "app.py:7 in charge", "accounts[ann].balance 100000 → 99990"];
+    let report = ["ONCE-DUPLICATE", "app.py:11 in charge", "accounts[ann].balance 100000 → 99990"];
     check(&here, "splitbrain sim compose.yaml", 1, &report);
     let text = check(&here, "splitbrain replay 1", 1, &["identical"]);
     assert!(!text.contains("setup") && !text.contains("Unpacking"), "{text}");
@@ -315,7 +315,7 @@ fn a_computer_that_cannot_simulate_exports_the_images_for_splitbrains_container(
     let mounted = project("export-mounted", &[]);
     sh(&here, &format!("cp -a . '{}' && rm schema.sql", mounted.display()));
     let inside = "PATH=/nowhere SPLITBRAIN_ENGINE= splitbrain sim system.toml --seed 1 --observe";
-    check(&mounted, inside, 1, &["ONCE-DUPLICATE", "app.py:7"]);
+    check(&mounted, inside, 1, &["ONCE-DUPLICATE", "app.py:11"]);
     append(&mounted, "app.py", "\n");
     check(&mounted, inside, 3, &["app.py has changed since the export"]);
 }

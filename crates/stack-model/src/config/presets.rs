@@ -138,6 +138,9 @@ pub(super) struct ImageConventions {
     pub(super) removed: Vec<String>,
     /// Words to put in front of the value of these variables.
     pub(super) prefixes: BTreeMap<String, String>,
+    /// Variables and options that make runs cheaper. The user's own take precedence.
+    pub(super) default_variables: BTreeMap<String, String>,
+    pub(super) default_options: Vec<String>,
     /// The variable with the server's version, and the first major version that accepts them.
     pub(super) prefixes_since: BTreeMap<String, u32>,
     /// The variable or option that moves the data directory.

@@ -49,6 +49,14 @@ pub(super) fn configure(
         }
     }
     container.variables.retain(|name, _| !conventions.removed.contains(name));
+    for (name, value) in &conventions.default_variables {
+        container.variables.entry(name.clone()).or_insert_with(|| value.clone());
+    }
+    let is_server = |word: &String| conventions.commands.iter().any(|name| name == file_name(word));
+    // Further along, the same word could be the name of a user or a database.
+    if let Some(position) = container.words.iter().take(2).position(is_server) {
+        container.words.splice(position + 1..position + 1, conventions.default_options.clone());
+    }
     let is_too_old = conventions.prefixes_since.iter().any(|(name, oldest)| {
         let major = container.variables.get(name).and_then(|version| version.split('.').next());
         major.and_then(|major| major.parse::<u32>().ok()).is_some_and(|major| major < *oldest)

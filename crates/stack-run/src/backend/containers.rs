@@ -8,6 +8,9 @@ use splitbrain_machine::container::{Root, Source, VOLUMES};
 use splitbrain_machine::folders::{checksum, tree};
 use splitbrain_stack_model::config::{Command, Container, Program, System};
 use splitbrain_stack_model::ids::HostId;
+use splitbrain_stack_model::time::SECOND;
+
+use super::Launch;
 
 /// Combines the copies of each volume that the machines have at the end of the setup.
 #[derive(Default)]
@@ -30,6 +33,19 @@ pub(super) fn roots(system: &System, host: HostId) -> Vec<Root> {
     let mut roots = Vec::from_iter(program.containers().map(Container::root).chain(tools));
     roots.dedup();
     roots
+}
+
+/// After the setup, a known server's log says when it is ready. Its health check is often a script
+/// that costs more than starting the server.
+pub(super) fn skip_health_check(program: &Program, launch: &mut Launch) {
+    let readiness = launch.container.as_mut().and_then(|container| container.readiness.as_mut());
+    if let Some(readiness) = readiness
+        && program.preset.is_some()
+        && program.ready_run.is_none()
+    {
+        readiness.health_check = None;
+        readiness.delay = SECOND;
+    }
 }
 
 /// Moves the volumes from a saved disk to `target`, from which later machines get them.

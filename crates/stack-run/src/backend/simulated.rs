@@ -421,6 +421,9 @@ impl Backend for Simulated<'_> {
             self.hosts[host].machine = Some(machine);
             self.ask(host, What::SetDiskFull(self.hosts[host].is_disk_full));
         }
+        if self.disks.is_complete {
+            containers::skip_health_check(self.system.program(host), &mut launch);
+        }
         let (seed, stdin) = (launch.seed, std::mem::take(&mut launch.stdin));
         let variables = &mut launch.variables;
         if self.caches_bytecode() {

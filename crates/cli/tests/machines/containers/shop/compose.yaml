@@ -1,7 +1,7 @@
 services:
   db:
     image: postgres:15
-    environment: { POSTGRES_PASSWORD: "it's $$ecret" }
+    environment: { POSTGRES_PASSWORD: "it's $$ecret", POSTGRES_HOST_AUTH_METHOD: scram-sha-256 }
     volumes: ["./schema.sql:/docker-entrypoint-initdb.d/schema.sql"]
   cache:
     image: redis:7
