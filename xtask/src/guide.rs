@@ -9,8 +9,8 @@
 //!             under its title. Every term of the glossary is introduced once, with
 //!             `[**term**](glossary.md#term)`. Console examples show the real output. Commands name
 //!             existing nodes. Stills are equal to what the stage draws. Chapters end with two
-//!             questions and a case, and their sources are links. Recorded figures show what the real servers
-//!             answer now, and each listing of SQL or Redis is a part of one.
+//!             questions and a case, and their sources are links. Recorded figures and cases show
+//!             what the real servers answer now, and each listing of SQL or Redis is in a figure.
 //! CAVEATS     Only people can say whether a page is easy to understand.
 
 mod cases;

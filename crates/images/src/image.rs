@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use crate::compose::{HealthCheck, tcp_port};
-use crate::unpack::resolve;
+use crate::paths::resolve;
 
 /// This computer's architecture, as images name it.
 pub(crate) const ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };

@@ -14,6 +14,7 @@ mod archive;
 pub mod compose;
 mod engine;
 mod image;
+mod paths;
 mod store;
 #[cfg(test)]
 mod tests;

@@ -17,6 +17,7 @@ use sha2::{Digest, Sha256};
 use tar::EntryType;
 
 use crate::archive::{Archive, hex, too_large};
+use crate::paths::resolve;
 
 /// The limit for an archive, and for the files in all of its layers.
 pub const BYTES_MAX: u64 = 16 << 30;
@@ -24,7 +25,6 @@ const FILES_MAX: u64 = 2_000_000;
 /// The limit for an entry's headers, which are read into memory.
 const HEADER_BYTES_MAX: u64 = 1 << 20;
 const BUFFER_BYTES: usize = 256 << 10;
-const SYMLINKS_MAX: u32 = 40;
 // See "Whiteouts" in the OCI's image layer specification.
 const WHITEOUT: &str = ".wh.";
 const OPAQUE: &str = ".wh..opq";
@@ -153,30 +153,6 @@ impl<'a> Unpacker<'a> {
     fn remove_older_contents(&self, directory: &Path) -> io::Result<()> {
         fs::read_dir(directory)?.try_for_each(|entry| self.remove_older(&entry?.path()))
     }
-}
-
-/// Follows a path as if `root` were `/`. The result contains no symlink, and need not exist.
-pub(crate) fn resolve(root: &Path, path: &Path) -> io::Result<PathBuf> {
-    let mut rest = path.to_owned();
-    'restart: for _ in 0..SYMLINKS_MAX {
-        let mut resolved = PathBuf::new();
-        let mut components = rest.components();
-        while let Some(component) = components.next() {
-            match component {
-                Component::Normal(name) => resolved.push(name),
-                Component::ParentDir => _ = resolved.pop(),
-                _ => continue,
-            }
-            let real = root.join(&resolved);
-            if component != Component::ParentDir && real.is_symlink() {
-                resolved.pop();
-                rest = resolved.join(fs::read_link(real)?).join(components.as_path());
-                continue 'restart;
-            }
-        }
-        return Ok(root.iter().chain(&resolved).collect());
-    }
-    Err(io::Error::other("too many levels of symbolic links"))
 }
 
 /// Ignores the user's umask, so that the result is the same on every computer.

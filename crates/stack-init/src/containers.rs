@@ -39,8 +39,9 @@ pub(crate) fn draft(root: &Path, files: Vec<String>) -> Result<Option<ComposeDra
 /// Returns `None` if the file only has the servers for an application that runs outside it.
 pub(crate) fn of_project(project: &Project, files: Vec<String>) -> Option<ComposeDraft> {
     let mut document = Document::default();
-    document
-        .comment("Drafted by 'splitbrain init'. For all keys, run 'splitbrain view test/compose'.");
+    document.comment(
+        "Drafted by 'splitbrain init'. For all keys, run 'splitbrain view reference/compose'.",
+    );
     document.set_list("compose", &files);
     let image = |service: &Service| service.image.clone().filter(|_| service.build.is_none());
     let is_tool =

@@ -2,9 +2,9 @@
 //!
 //! A project already says how to run it, in its Compose file, Dockerfile, Procfile or manifest.
 //! With Docker or Podman, `containers` simply points to the Compose file. Otherwise the programs
-//! run on the host, so images become presets, container paths become project paths, and addresses become
-//! placeholders. Whatever has no translation becomes a TODO, and a convention that fills a gap is
-//! marked as a guess. Drafting executes nothing in the project.
+//! run on the host, so images become presets, container paths become project paths, and addresses
+//! become placeholders. Whatever has no translation becomes a TODO, and a convention that fills a
+//! gap is marked as a guess. Drafting executes nothing in the project.
 //!
 //! `project` gives access to the files and parses them. Each module in `draft` works out one part
 //! of the result, which is written as a `document`. `client` adds a request list. Nothing here is a

@@ -22,7 +22,8 @@ const NAMES: [&str; 12] = [
 fn layer(bytes: &[u8]) -> std::io::Result<Vec<u8>> {
     let mut builder = Builder::new(Vec::new());
     for entry in bytes.chunks_exact(3).take(8) {
-        let [name, target] = [entry[1], entry[2]].map(|byte| NAMES[usize::from(byte) % NAMES.len()]);
+        let name_at = |index: usize| NAMES[usize::from(entry[index]) % NAMES.len()];
+        let [name, target] = [1, 2].map(name_at);
         // The setters would reject some of these names.
         let mut header = Header::new_gnu();
         header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());

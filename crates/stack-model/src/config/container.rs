@@ -17,7 +17,7 @@ use crate::time::SECOND;
 pub(super) const PROJECT: &str = "/project";
 /// The prefix of the volumes that the Compose file names. The others start with their service.
 pub(super) const NAMED: &str = "+";
-/// A volume in one of these places only keeps a bind mount from hiding what the image has installed.
+/// Such a volume only keeps a bind mount from hiding what the image has installed.
 const DEPENDENCIES: [&str; 7] =
     ["node_modules", "vendor", ".venv", "venv", "target", "deps", "_build"];
 // Docker's defaults.
@@ -276,7 +276,9 @@ fn health_check(layers: [&Option<compose::HealthCheck>; 2]) -> Option<HealthChec
     let command = match test.split_first()? {
         _ if layers().any(|check| check.disable) => return None,
         (kind, words) if kind == "CMD" && !words.is_empty() => words.into(),
-        (kind, words) if kind == "CMD-SHELL" => vec![SHELL.into(), "-c".into(), words.join(" ")],
+        (kind, words) if kind.ends_with("SHELL") => {
+            vec![SHELL.into(), "-c".into(), words.join(" ")]
+        }
         _ => return None,
     };
     let time = |field: fn(&compose::HealthCheck) -> Option<u64>| {

@@ -63,7 +63,7 @@ pub(super) fn read(
 /// Does what has to wait until all programs are known.
 pub(super) fn finish(system: &mut System, images: &Images) {
     // A stub or a host program takes over the hostnames of the service that it replaces.
-    for program in system.programs.iter_mut() {
+    for program in &mut system.programs {
         program.aliases = images.aliases(&program.name);
     }
     if system.has_containers() {

@@ -63,7 +63,7 @@ pub trait Backend {
     /// Copies the disk of a host, whose program has ended, into a new directory.
     fn save(&mut self, host: HostId, directory: &Path) -> Result<()>;
 
-    /// Makes the private files or volumes that a setup command wrote visible to hosts that start later.
+    /// Passes the private files or volumes that a setup command wrote to hosts that start later.
     fn share_files(&mut self, _host: HostId) -> Result<()> {
         Ok(())
     }

@@ -35,7 +35,7 @@ pub struct Table {
     pub(crate) initial: Lines,
     /// Whether it has changed without being named in a statement, as through a trigger.
     pub(crate) has_hidden_writes: bool,
-    /// The columns that change while nobody uses the system, such as the minute of a job's last run.
+    /// The columns that change while nobody uses the system, such as a job's last minute.
     ticking_columns: BTreeSet<String>,
 }
 

@@ -24,15 +24,27 @@ function rowsOf({ event, from, to, text, fill, flight, call, isAnswer, isLost })
     return [[event, { kind: isFault ? 'fault' : 'note', from, text: subject + text }]];
   }
   const row = { kind: isAnswer ? 'answer' : 'call', from, to, text, ...(isLost && { isLost }) };
-  const isSlow = flight && !isLost && flight.last >= 0 && flight.ends - flight.sent > SLOW * film.beat;
+  const isSlow =
+    flight && !isLost && flight.last >= 0 && flight.ends - flight.sent > SLOW * film.beat;
   const arrival = { kind: 'wait', from: to, text: `“${text}” arrives only now` };
-  return isSlow ? [[event, row], [flight.last, arrival]] : [[event, row]];
+  return isSlow
+    ? [
+        [event, row],
+        [flight.last, arrival],
+      ]
+    : [[event, row]];
 }
 
-const events = lines(film, shapes).flatMap(rowsOf).sort(([left], [right]) => left - right);
+const events = lines(film, shapes)
+  .flatMap(rowsOf)
+  .sort(([left], [right]) => left - right);
 const rows = events.map(([, row]) => row);
 const nodes = Array.from({ length: film.states.nodes }, (_, index) => nameOf(film, index));
 const named = [...film.lesson.names.values()];
 const people = film.calls.map(call => call.who);
-const findings = film.run.trace.about.findings.map(({ id, sentence }) => `finding ${id}: ${sentence}`);
-console.log(JSON.stringify({ lanes: [...new Set([...named, ...people, ...nodes])], rows, findings }));
+const findings = film.run.trace.about.findings.map(
+  ({ id, sentence }) => `finding ${id}: ${sentence}`,
+);
+console.log(
+  JSON.stringify({ lanes: [...new Set([...named, ...people, ...nodes])], rows, findings }),
+);

@@ -36,7 +36,11 @@ it('covers every topic in a round, and prefers new cases', () => {
 });
 
 it('accepts any spelling of a code, and no typo', () => {
-  const spellings = [CODE.toLowerCase(), ` ${CODE.replace('-', ' – ')}\n`, `file:///a?b=c#round=${CODE}`];
+  const spellings = [
+    CODE.toLowerCase(),
+    ` ${CODE.replace('-', ' – ')}\n`,
+    `file:///a?b=c#round=${CODE}`,
+  ];
   for (const text of [...spellings, CODE.replaceAll('0', 'O').replaceAll('1', 'l')]) {
     assert.equal(roundOf(text, CASES).code, CODE);
   }
@@ -85,21 +89,30 @@ const PROGRESS = {
 it('reads a progress file however an editor has saved it', () => {
   const text = progressFile(PROGRESS).replaceAll('\n', '\r\n');
   const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
-  for (const bytes of [bytesOf(text), bytesOf(`\ufeff${text}`), utf16, Buffer.from(utf16).swap16()]) {
+  for (const bytes of [
+    bytesOf(text),
+    bytesOf(`\ufeff${text}`),
+    utf16,
+    Buffer.from(utf16).swap16(),
+  ]) {
     assert.deepEqual(readProgress(bytes), PROGRESS);
   }
-  const released = '{"format":"splitbrain-progress","version":1,"lessons":{"raft.html":"finished"},'
-    + '"answers":[{"case":3,"time":"2025-02-19T21:20:00.000Z","solved":true}]}';
+  const released =
+    '{"format":"splitbrain-progress","version":1,"lessons":{"raft.html":"finished"},' +
+    '"answers":[{"case":3,"time":"2025-02-19T21:20:00.000Z","solved":true}]}';
   assert.deepEqual(readProgress(bytesOf(released)), PROGRESS);
 });
 
 it('names what is wrong with a damaged file', () => {
   const text = progressFile(PROGRESS);
   for (const [damaged, cause] of [
-    [text.slice(0, -9), /incomplete/], ['null', /not a progress file/],
+    [text.slice(0, -9), /incomplete/],
+    ['null', /not a progress file/],
     [text.replace('"version": 1', '"version": 2'), /newer version/],
-    [text.replace('answers', 'other'), /missing/], [text.replace('true', '"yes"'), /answer 1 is damaged/],
-  ]) assert.throws(() => readProgress(bytesOf(damaged)), cause);
+    [text.replace('answers', 'other'), /missing/],
+    [text.replace('true', '"yes"'), /answer 1 is damaged/],
+  ])
+    assert.throws(() => readProgress(bytesOf(damaged)), cause);
   const random = seeded(2);
   for (let trial = 0; trial < 5000; trial++) {
     const bytes = bytesOf(text).map(byte => (random() < 0.01 ? random() * 256 : byte));

@@ -1,4 +1,4 @@
-/** Saves the reader's answers. They are only ever added to, so two copies merge without any loss. */
+/** Saves the reader's answers. They are only ever added to, so copies merge without loss. */
 import { remembered, shareOnDisk, sharedOnDisk } from '../stage/storage.js';
 import { DAY } from './review.js';
 
@@ -22,7 +22,11 @@ function parsed(text) {
   return (text ?? '').split('.').flatMap(entry => {
     const [, number, sign, minute] = SAVED.exec(entry) ?? [];
     if (!sign) return [];
-    return { number: parseInt(number, RADIX), isSolved: sign === '+', minute: parseInt(minute, RADIX) };
+    return {
+      number: parseInt(number, RADIX),
+      isSolved: sign === '+',
+      minute: parseInt(minute, RADIX),
+    };
   });
 }
 
@@ -33,11 +37,16 @@ function merged(attempts) {
 }
 
 function allAttempts() {
-  return merged([...parsed(remembered(STORAGE_KEY)), ...parsed(sharedOnDisk(STORAGE_KEY)), ...known]);
+  return merged([
+    ...parsed(remembered(STORAGE_KEY)),
+    ...parsed(sharedOnDisk(STORAGE_KEY)),
+    ...known,
+  ]);
 }
 
 /** Oldest first. An answer from a clock that was far ahead would hold up its topic's reviews. */
-export const savedAttempts = () => allAttempts().filter(({ minute }) => minute <= currentMinute() + DAY);
+export const savedAttempts = () =>
+  allAttempts().filter(({ minute }) => minute <= currentMinute() + DAY);
 
 export const canSave = () => remembered(`${STORAGE_KEY}-probe`, '1') === '1';
 

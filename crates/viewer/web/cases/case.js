@@ -21,11 +21,17 @@ export class CaseView {
   constructor(item, options = {}) {
     this.item = item;
     this.options = options;
-    const story = h('div', { className: 'story' },
+    const story = h(
+      'div',
+      { className: 'story' },
       h('p', { className: 'complaint' }, `“${item.complaint}”`),
-      h('p', { className: 'background' }, withCode(item.background)));
-    this.element = h('div', { className: 'case', 'data-number': item.number },
-      h('div', { className: 'layout' }, story, this.#prompt, this.#picture, this.#actions));
+      h('p', { className: 'background' }, withCode(item.background)),
+    );
+    this.element = h(
+      'div',
+      { className: 'case', 'data-number': item.number },
+      h('div', { className: 'layout' }, story, this.#prompt, this.#picture, this.#actions),
+    );
     this.#askForStep();
   }
 
@@ -46,20 +52,35 @@ export class CaseView {
       if (this.#isBroken) this.#askForFix();
       else this.#finish();
     };
-    fill(this.#prompt, h('p', null, h('b', null, 'Click the step where the software made the wrong move.'),
-      ' Crashes, delays and lost messages just happen.'));
+    fill(
+      this.#prompt,
+      h(
+        'p',
+        null,
+        h('b', null, 'Click the step where the software made the wrong move.'),
+        ' Crashes, delays and lost messages just happen.',
+      ),
+    );
     fill(this.#picture, timeline(this.item.run, { choices: this.item.choices, onChoose }));
-    fill(this.#actions, h('button', { type: 'button', onclick: () => onChoose(NOTHING) }, 'Nothing is broken'));
+    fill(
+      this.#actions,
+      h('button', { type: 'button', onclick: () => onChoose(NOTHING) }, 'Nothing is broken'),
+    );
   }
 
   #askForFix() {
     const buttons = this.item.fixes.map(fix =>
-      h('button', { type: 'button', onclick: () => this.#finish(fix) }, withCode(fix.text)));
+      h('button', { type: 'button', onclick: () => this.#finish(fix) }, withCode(fix.text)),
+    );
     const miss = this.#step === NOTHING ? 'Something is broken.' : 'Not that step.';
-    fill(this.#prompt,
-      this.#isStepRight ? verdict(true, "That's it.") : verdict(false, `${miss} The mistake is marked.`),
+    fill(
+      this.#prompt,
+      this.#isStepRight
+        ? verdict(true, "That's it.")
+        : verdict(false, `${miss} The mistake is marked.`),
       h('p', null, h('b', null, 'Which change fixes it?')),
-      h('div', { className: 'fixes' }, buttons));
+      h('div', { className: 'fixes' }, buttons),
+    );
     fill(this.#actions);
     this.#showOriginal();
     this.#focus();
@@ -82,35 +103,59 @@ export class CaseView {
   #show(shown) {
     const { explanation, fixes, reading, topic } = this.item;
     if (shown) {
-      fill(this.#picture, h('p', { className: 'caption' }, withCode(shown.text)),
-        timeline(shown.run, { isPlayed: true, hasState: true }));
+      fill(
+        this.#picture,
+        h('p', { className: 'caption' }, withCode(shown.text)),
+        timeline(shown.run, { isPlayed: true, hasState: true }),
+      );
     } else this.#showOriginal();
     /** @type {(label: import('../dom.js').Child, fix?: CaseFix) => HTMLElement} */
     const tab = (label, fix) =>
-      h('button', { type: 'button', ariaPressed: String(fix === shown), onclick: () => this.#show(fix) }, label);
+      h(
+        'button',
+        { type: 'button', ariaPressed: String(fix === shown), onclick: () => this.#show(fix) },
+        label,
+      );
     const tabs = fixes.map(fix => {
       const own = fix === this.#fix && h('i', null, ' (your pick)');
       return tab([fix.isCorrect ? '✓ ' : '✗ ', withCode(fix.text), own], fix);
     });
     // In a round, coming back from the lesson would skip to the next case.
-    const link = h('a', { href: reading.href, target: this.options.next ? '_blank' : null }, reading.title);
+    const link = h(
+      'a',
+      { href: reading.href, target: this.options.next ? '_blank' : null },
+      reading.title,
+    );
     const isHalfRight = shown?.isCorrect && shown === this.#fix && !this.#isStepRight;
-    fill(this.#prompt, this.#outcome(shown),
-      isHalfRight && h('p', null, 'The case counts as missed, because you picked another step.'));
-    fill(this.#actions,
+    fill(
+      this.#prompt,
+      this.#outcome(shown),
+      isHalfRight && h('p', null, 'The case counts as missed, because you picked another step.'),
+    );
+    fill(
+      this.#actions,
       h('p', null, withCode(explanation)),
       h('p', { className: 'reading' }, `${TOPICS[topic]} · `, link),
       this.options.next,
-      h('p', { className: 'others' }, this.#isBroken ? 'Watch each run:' : 'What if we changed it anyway?'),
-      h('div', { className: 'fixes' }, tab('The original run'), tabs));
+      h(
+        'p',
+        { className: 'others' },
+        this.#isBroken ? 'Watch each run:' : 'What if we changed it anyway?',
+      ),
+      h('div', { className: 'fixes' }, tab('The original run'), tabs),
+    );
     this.#focus();
   }
 
   /** @param {CaseFix} [fix] */
   #outcome(fix) {
-    if (fix) return verdict(fix.isCorrect, fix.isCorrect ? 'This works. ' : 'This fails. ', fix.result);
+    if (fix)
+      return verdict(fix.isCorrect, fix.isCorrect ? 'This works. ' : 'This fails. ', fix.result);
     if (this.#isBroken) return h('p', null, 'This is the original run, with the mistake marked.');
-    return verdict(this.#isStepRight, `${this.#isStepRight ? 'Right' : 'Actually'}, nothing is broken.`);
+    return verdict(
+      this.#isStepRight,
+      `${this.#isStepRight ? 'Right' : 'Actually'}, nothing is broken.`,
+    );
   }
 
   #showOriginal() {
@@ -128,6 +173,10 @@ export class CaseView {
 
 /** @type {(isGood: boolean, lead: string, text?: string) => HTMLElement} */
 function verdict(isGood, lead, text = '') {
-  return h('p', { className: isGood ? 'judged good' : 'judged wrong' },
-    h('b', null, `${isGood ? '✓' : '✗'} ${lead}`), withCode(text));
+  return h(
+    'p',
+    { className: isGood ? 'judged good' : 'judged wrong' },
+    h('b', null, `${isGood ? '✓' : '✗'} ${lead}`),
+    withCode(text),
+  );
 }

@@ -34,13 +34,18 @@ export function encode(seed, newest) {
 /** Accepts any spelling of a code, or a link or sentence that ends in one. @param {string} text */
 function decode(text) {
   const typed = text.split(/[=:]/).at(-1)?.normalize('NFKC').toUpperCase() ?? '';
-  const plain = typed.replace(/[\s\p{P}]/gu, '').replace(/O/g, '0').replace(/[IL]/g, '1');
-  const isWellFormed = plain.length === CODE_LENGTH && [...plain].every(it => ALPHABET.includes(it));
+  const plain = typed
+    .replace(/[\s\p{P}]/gu, '')
+    .replace(/O/g, '0')
+    .replace(/[IL]/g, '1');
+  const isWellFormed =
+    plain.length === CODE_LENGTH && [...plain].every(it => ALPHABET.includes(it));
   if (!isWellFormed) throw new Error('A code has eight letters and digits, such as 016J-1ENE.');
   const seed = valueOf(plain.slice(0, 4));
   const newest = valueOf(plain.slice(4, 6));
   const code = encode(seed, newest);
-  if (code.replace('-', '') !== plain) throw new Error('This code has a typo. Check each character.');
+  if (code.replace('-', '') !== plain)
+    throw new Error('This code has a typo. Check each character.');
   return { code, seed, newest };
 }
 
@@ -51,7 +56,9 @@ function decode(text) {
 export function roundOf(text, cases) {
   const { code, seed, newest } = decode(text);
   if (!cases.some(item => item.number >= newest)) {
-    throw new Error('This code comes from a newer version of the guide. Update your copy to use it.');
+    throw new Error(
+      'This code comes from a newer version of the guide. Update your copy to use it.',
+    );
   }
   const shuffled = shuffler(seed);
   const known = cases.filter(item => item.number <= newest);
@@ -73,7 +80,10 @@ export function newCode(cases, attempts, random) {
   const seen = new Set(attempts.map(attempt => attempt.number));
   const candidates = Array.from({ length: CANDIDATES }, () => {
     const code = encode(Math.floor(random() * SEEDS), newest);
-    return { code, repeats: roundOf(code, cases).cases.filter(item => seen.has(item.number)).length };
+    return {
+      code,
+      repeats: roundOf(code, cases).cases.filter(item => seen.has(item.number)).length,
+    };
   });
   return candidates.reduce((best, next) => (next.repeats < best.repeats ? next : best)).code;
 }

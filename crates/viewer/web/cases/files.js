@@ -32,11 +32,15 @@ export function fileButtons(onImport) {
     picker.value = '';
     onImport();
   });
-  return h('div', { className: 'buttons' },
+  return h(
+    'div',
+    { className: 'buttons' },
     h('button', { type: 'button', onclick: exportProgress }, 'Export progress'),
     h('button', { type: 'button', onclick: () => picker.click() }, 'Import progress'),
     h('button', { type: 'button', onclick: exportCards }, 'Export for Anki'),
-    picker, status);
+    picker,
+    status,
+  );
 }
 
 /** Returns what to tell the reader. @param {File} file */

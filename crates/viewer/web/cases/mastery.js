@@ -8,7 +8,13 @@ import { TOPICS } from './topics.js';
 export function masteryList(cases, attempts) {
   const items = standings(cases, attempts).map(standing => {
     const { state, text } = describe(standing);
-    return h('li', { 'data-standing': state }, h('b', null, TOPICS[standing.topic]), ' ', h('span', null, text));
+    return h(
+      'li',
+      { 'data-standing': state },
+      h('b', null, TOPICS[standing.topic]),
+      ' ',
+      h('span', null, text),
+    );
   });
   return h('ul', { className: 'mastery', ariaLabel: 'What you have mastered' }, items);
 }
@@ -16,13 +22,17 @@ export function masteryList(cases, attempts) {
 /** @param {Standing} standing */
 function describe({ isMastered, solved, due }) {
   if (isMastered) return { state: 'mastered', text: '✓ Mastered' };
-  if (due === undefined) return { state: 'new', text: solved ? `${solved} solved` : 'Not tried yet' };
+  if (due === undefined)
+    return { state: 'new', text: solved ? `${solved} solved` : 'Not tried yet' };
   if (due <= currentMinute()) return { state: 'due', text: 'Review now' };
   const days = Math.round((due - currentMinute()) / DAY);
   return { state: 'waiting', text: days < 2 ? 'Review soon' : `Review in ${days} days` };
 }
 
-/** Adds a star to each lesson that has a solved case. @type {(cases: Case[], attempts: Attempt[]) => void} */
+/**
+ * Adds a star to each lesson that has a solved case.
+ * @type {(cases: Case[], attempts: Attempt[]) => void}
+ */
 export function markStations(cases, attempts) {
   // Repeating an answer that has just been shown earns nothing.
   const solved = cases.filter(item => {

@@ -32,8 +32,17 @@ function showMastery(element, cases) {
   const attempts = savedAttempts();
   if (!attempts.length) return;
   const isDue = dueCases(cases, attempts, currentMinute()).length > 0;
-  const review = h('a', { href: 'what-broke.html#review', className: 'primary' }, 'Review what you missed');
+  const review = h(
+    'a',
+    { href: 'what-broke.html#review', className: 'primary' },
+    'Review what you missed',
+  );
   const key = h('p', null, "On the map, ★ marks each lesson for which you've solved a case.");
-  fill(element, masteryList(cases, attempts), key, isDue && h('p', { className: 'buttons' }, review));
+  fill(
+    element,
+    masteryList(cases, attempts),
+    key,
+    isDue && h('p', { className: 'buttons' }, review),
+  );
   markStations(cases, attempts);
 }

@@ -42,7 +42,10 @@ export class Quiz {
     }
   }
 
-  /** A reload, or a visit to a lesson, keeps the answers. @param {{ code: string, cases: Case[] }} round */
+  /**
+   * A reload, or a visit to a lesson, keeps the answers.
+   * @param {{ code: string, cases: Case[] }} round
+   */
   #resume({ code, cases }) {
     this.#play(cases, marksOf(code).slice(0, cases.length), code);
   }
@@ -52,7 +55,10 @@ export class Quiz {
     const position = marks.length;
     if (position === cases.length) {
       const answers = cases.map((item, index) => ({ item, isSolved: marks[index] }));
-      const links = [linkButton('#round=new', 'Start a new round'), h('a', { href: '#' }, 'Your progress')];
+      const links = [
+        linkButton('#round=new', 'Start a new round'),
+        h('a', { href: '#' }, 'Your progress'),
+      ];
       this.#show(result(answers, code), h('p', { className: 'buttons' }, links));
       return;
     }
@@ -66,10 +72,13 @@ export class Quiz {
     const advance = () => (code ? this.#resume({ code, cases }) : this.#play(cases, marks));
     const label = position + 1 < cases.length ? 'Next case' : 'See your result';
     const next = h('button', { type: 'button', className: 'primary', onclick: advance }, label);
-    const header = h('div', { className: 'position' },
+    const header = h(
+      'div',
+      { className: 'position' },
       h('h2', { tabIndex: -1 }, `${code ? 'Case' : 'Review'} ${position + 1} of ${cases.length}`),
       h('span', { ariaHidden: 'true' }, dots),
-      h('a', { href: '#' }, 'Pause'));
+      h('a', { href: '#' }, 'Pause'),
+    );
     this.#show(header, new CaseView(cases[position], { onAnswer, next }).element);
   }
 
@@ -86,11 +95,21 @@ export class Quiz {
     const overview = h('div');
     const refresh = () => {
       const attempts = savedAttempts();
-      fill(overview, h('p', { className: 'buttons' }, this.#startButtons(attempts)), masteryList(this.cases, attempts));
+      fill(
+        overview,
+        h('p', { className: 'buttons' }, this.#startButtons(attempts)),
+        masteryList(this.cases, attempts),
+      );
     };
     refresh();
-    const warning = !canSave() && h('p', null, h('b', null, 'This browser blocks storage,'),
-      ' so export your progress before you leave.');
+    const warning =
+      !canSave() &&
+      h(
+        'p',
+        null,
+        h('b', null, 'This browser blocks storage,'),
+        ' so export your progress before you leave.',
+      );
     fill(this.element, warning, overview, this.#codeForm(typed, problem), fileButtons(refresh));
   }
 
@@ -103,14 +122,22 @@ export class Quiz {
     return [
       isPaused && linkButton(`#round=${code}`, 'Continue your round'),
       due > 0 && linkButton('#review', `Review ${due} ${due === 1 ? 'idea' : 'ideas'}`),
-      isPaused ? h('a', { href: '#round=new' }, 'Start another round') : linkButton('#round=new', 'Start a round'),
+      isPaused
+        ? h('a', { href: '#round=new' }, 'Start another round')
+        : linkButton('#round=new', 'Start a round'),
       isKnown && !isPaused && h('a', { href: `#round=${code}` }, 'Your last result'),
     ];
   }
 
   /** @param {string} typed @param {string} problem */
   #codeForm(typed, problem) {
-    const input = h('input', { value: typed.slice(0, 200), maxLength: 200, size: 12, autocomplete: 'off', spellcheck: false });
+    const input = h('input', {
+      value: typed.slice(0, 200),
+      maxLength: 200,
+      size: 12,
+      autocomplete: 'off',
+      spellcheck: false,
+    });
     const status = h('p', { role: 'alert' }, problem);
     /** @param {Event} event */
     const onsubmit = event => {
@@ -118,8 +145,13 @@ export class Quiz {
       fill(status, this.#problemWith(input.value));
       if (!status.textContent) location.hash = `round=${roundOf(input.value, this.cases).code}`;
     };
-    return h('form', { className: 'buttons', onsubmit },
-      h('label', null, "A colleague's code ", input), h('button', null, 'Play their round'), status);
+    return h(
+      'form',
+      { className: 'buttons', onsubmit },
+      h('label', null, "A colleague's code ", input),
+      h('button', null, 'Play their round'),
+      status,
+    );
   }
 }
 

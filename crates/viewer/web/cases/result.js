@@ -6,35 +6,63 @@ import { TOPICS } from './topics.js';
 /** @typedef {{ item: Case, isSolved: boolean }} Answer */
 
 const CARD = { width: 1200, height: 630, margin: 64, row: 46 };
-const COLORS = { page: '#12161b', ink: '#e6ebf2', muted: '#98a4b3', good: '#7dc295', bad: '#ff6a3d' };
+const COLORS = {
+  page: '#12161b',
+  ink: '#e6ebf2',
+  muted: '#98a4b3',
+  good: '#7dc295',
+  bad: '#ff6a3d',
+};
 
 /** A review has no code. @type {(answers: Answer[], code?: string) => HTMLElement} */
 export function result(answers, code) {
   const rows = scores(answers).map(({ title, marks }) =>
-    h('tr', null, h('th', { scope: 'row' }, title), h('td', null, marks.map(drawMark))));
+    h('tr', null, h('th', { scope: 'row' }, title), h('td', null, marks.map(drawMark))),
+  );
   // The later ideas build on the earlier ones.
   const missed = Object.keys(TOPICS).flatMap(topic =>
-    answers.filter(({ item, isSolved }) => item.topic === topic && !isSolved));
+    answers.filter(({ item, isSolved }) => item.topic === topic && !isSolved),
+  );
   const misses = missed.map(({ item }) =>
-    h('li', null, h('a', { href: item.reading.href }, item.reading.title), h('small', null, `“${item.complaint}”`)));
+    h(
+      'li',
+      null,
+      h('a', { href: item.reading.href }, item.reading.title),
+      h('small', null, `“${item.complaint}”`),
+    ),
+  );
   const advice = misses.length
-    ? [h('ol', null, misses), h('p', null, 'Each idea that you missed comes back in two days, as a different case.')]
+    ? [
+        h('ol', null, misses),
+        h('p', null, 'Each idea that you missed comes back in two days, as a different case.'),
+      ]
     : h('p', null, 'Nothing. You solved them all.');
-  return h('div', { className: 'result' },
-    h('div', { className: 'card' },
+  return h(
+    'div',
+    { className: 'result' },
+    h(
+      'div',
+      { className: 'card' },
       h('h2', { tabIndex: -1 }, headline(answers)),
       h('table', null, h('tbody', null, rows)),
       code && h('p', null, 'Code for the same ten: ', h('code', null, code)),
-      code && sharing(answers, code)),
-    h('div', null, h('h2', null, 'What to read, in this order'), advice));
+      code && sharing(answers, code),
+    ),
+    h('div', null, h('h2', null, 'What to read, in this order'), advice),
+  );
 }
 
 /** @param {Answer[]} answers */
-const headline = answers => `${answers.filter(answer => answer.isSolved).length} of ${answers.length} solved`;
+const headline = answers =>
+  `${answers.filter(answer => answer.isSolved).length} of ${answers.length} solved`;
 
 /** @param {boolean} isSolved */
 function drawMark(isSolved) {
-  const props = { className: isSolved ? 'good' : 'wrong', role: 'img', ariaLabel: isSolved ? 'solved' : 'missed' };
+  const props = {
+    className: isSolved ? 'good' : 'wrong',
+    role: 'img',
+    ariaLabel: isSolved ? 'solved' : 'missed',
+  };
   return h('span', props, isSolved ? '✓' : '✗');
 }
 
@@ -61,14 +89,21 @@ function sharing(answers, code) {
       await navigator.clipboard.writeText(text);
       fill(status, 'Copied.');
     } catch {
-      fill(status, h('textarea', { readOnly: true, rows: 4, ariaLabel: 'Text to copy', value: text }));
+      fill(
+        status,
+        h('textarea', { readOnly: true, rows: 4, ariaLabel: 'Text to copy', value: text }),
+      );
     }
   };
-  const save = () => h('a', { href: picture(answers, code), download: `what-broke-${code}.png` }).click();
-  return h('div', { className: 'buttons' },
+  const save = () =>
+    h('a', { href: picture(answers, code), download: `what-broke-${code}.png` }).click();
+  return h(
+    'div',
+    { className: 'buttons' },
     h('button', { type: 'button', onclick: copy }, 'Copy result'),
     h('button', { type: 'button', onclick: save }, 'Save as image'),
-    status);
+    status,
+  );
 }
 
 /** The card as a PNG's URL. @type {(answers: Answer[], code: string) => string} */
@@ -88,8 +123,21 @@ function picture(answers, code) {
     const y = 190 + line * row;
     write(title, margin, y, 30, COLORS.ink);
     marks.forEach((isSolved, column) =>
-      write(isSolved ? '✓' : '✗', width / 2 + column * row, y, 34, isSolved ? COLORS.good : COLORS.bad));
+      write(
+        isSolved ? '✓' : '✗',
+        width / 2 + column * row,
+        y,
+        34,
+        isSolved ? COLORS.good : COLORS.bad,
+      ),
+    );
   });
-  write(`splitbrain · Try the same ten with the code ${code}`, margin, height - 44, 28, COLORS.muted);
+  write(
+    `splitbrain · Try the same ten with the code ${code}`,
+    margin,
+    height - 44,
+    28,
+    COLORS.muted,
+  );
   return canvas.toDataURL();
 }

@@ -11,15 +11,23 @@ const SOLVED_MIN = 3;
 export function standings(cases, attempts) {
   const topics = new Map(cases.map(item => [item.number, item.topic]));
   return Object.keys(TOPICS).map(topic =>
-    standing(topic, attempts.filter(attempt => topics.get(attempt.number) === topic)));
+    standing(
+      topic,
+      attempts.filter(attempt => topics.get(attempt.number) === topic),
+    ),
+  );
 }
 
-/** The attempts are in the order of their times. @type {(topic: string, attempts: Attempt[]) => Standing} */
+/**
+ * The attempts are in the order of their times.
+ * @type {(topic: string, attempts: Attempt[]) => Standing}
+ */
 function standing(topic, attempts) {
   /** @type {Attempt | undefined} The miss, or its latest review. */
   let latest;
   let reviews = 0;
-  const due = () => (latest && reviews < GAPS.length ? latest.minute + GAPS[reviews] * DAY : undefined);
+  const due = () =>
+    latest && reviews < GAPS.length ? latest.minute + GAPS[reviews] * DAY : undefined;
   for (const attempt of attempts) {
     if (!attempt.isSolved) {
       latest = attempt;

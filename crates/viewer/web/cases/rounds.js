@@ -23,6 +23,8 @@ export function addMark(code, position, isSolved) {
   const marks = marksOf(code);
   if (marks.length !== position) return;
   const others = [...savedRounds()].filter(([other]) => other !== code).slice(1 - ROUNDS_MAX);
-  unsaved = String(new URLSearchParams([...others, [code, [...marks, isSolved].map(Number).join('')]]));
+  unsaved = String(
+    new URLSearchParams([...others, [code, [...marks, isSolved].map(Number).join('')]]),
+  );
   remembered(STORAGE_KEY, unsaved);
 }

@@ -28,10 +28,13 @@ export function timeline(run, { choices = [], onChoose, marks, isPlayed, hasStat
   });
   const heads = run.lanes.map(lane => h('span', null, h('b', null, lane)));
   const state = hasState && run.state.length > 0 && `In the end: ${run.state.join(' · ')}`;
-  const diagram = h('div', { className: isPlayed ? 'diagram played' : 'diagram' },
+  const diagram = h(
+    'div',
+    { className: isPlayed ? 'diagram played' : 'diagram' },
     h('div', { className: 'lanes', 'aria-hidden': 'true' }, heads),
     h('ol', { 'aria-label': 'Timeline' }, items),
-    state && styled(h('p', { className: 'state' }, state), { index: items.length }));
+    state && styled(h('p', { className: 'state' }, state), { index: items.length }),
+  );
   return styled(diagram, { lanes: run.lanes.length });
 }
 
@@ -41,16 +44,18 @@ function drawStep({ lanes }, { from, to, text, reply, isLost }) {
   const end = to ? lanes.indexOf(to) : start;
   const middle = start < 0 ? 0.5 : ((start + end) / 2 + 0.5) / lanes.length;
   const route = to ? `${from} to ${to}: ` : from && !text.startsWith(from) ? `${from}: ` : '';
-  const label = h('span', { className: 'label' },
+  const label = h(
+    'span',
+    { className: 'label' },
     h('span', { className: 'spoken' }, route),
     text,
     reply !== undefined && h('span', { className: 'reply' }, ` ⇒ ${reply}`),
-    isLost && h('span', { className: 'lost' }, ' (lost)'));
+    isLost && h('span', { className: 'lost' }, ' (lost)'),
+  );
   const arrow = h('span', {
     className: to ? 'arrow' : 'dot',
     'data-way': end < start ? 'left' : 'right',
     'data-lost': isLost,
-    'data-replied': reply === undefined ? null : '',
   });
   return [
     styled(label, { middle }),
@@ -60,6 +65,7 @@ function drawStep({ lanes }, { from, to, text, reply, isLost }) {
 
 /** Sets the custom properties by which cases.css places an element. */
 function styled(/** @type {HTMLElement} */ element, /** @type {Record<string, number>} */ values) {
-  for (const [name, value] of Object.entries(values)) element.style.setProperty(`--${name}`, `${value}`);
+  for (const [name, value] of Object.entries(values))
+    element.style.setProperty(`--${name}`, `${value}`);
   return element;
 }

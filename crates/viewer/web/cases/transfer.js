@@ -10,9 +10,11 @@ const MS_PER_MINUTE = 60_000;
 
 /** @param {Progress} progress */
 export function progressFile({ attempts, lessons }) {
-  const answers = attempts.map(({ number, minute, isSolved }) => (
-    { case: number, time: new Date(minute * MS_PER_MINUTE).toISOString(), solved: isSolved }
-  ));
+  const answers = attempts.map(({ number, minute, isSolved }) => ({
+    case: number,
+    time: new Date(minute * MS_PER_MINUTE).toISOString(),
+    solved: isSolved,
+  }));
   return `${JSON.stringify({ format: FORMAT, version: VERSION, answers, lessons }, null, 1)}\n`;
 }
 
@@ -28,8 +30,12 @@ export function readProgress(bytes) {
   }
   const attempts = answers.map((answer, index) => {
     const minute = Math.floor(Date.parse(answer?.time) / MS_PER_MINUTE);
-    const isValid = Number.isSafeInteger(answer?.case) && answer.case > 0 && minute > 0
-      && TIME.test(answer.time) && typeof answer.solved === 'boolean';
+    const isValid =
+      Number.isSafeInteger(answer?.case) &&
+      answer.case > 0 &&
+      minute > 0 &&
+      TIME.test(answer.time) &&
+      typeof answer.solved === 'boolean';
     if (!isValid) throw new Error(`answer ${index + 1} is damaged`);
     return { number: answer.case, minute, isSolved: answer.solved };
   });
@@ -50,9 +56,17 @@ function parseJson(bytes) {
 
 /** See "Text Files" in Anki's manual. @param {Flashcard[]} cards */
 export function ankiFile(cards) {
-  const headers = ['separator:Tab', 'html:true', 'notetype:Basic', 'deck:splitbrain', 'tags column:3'];
+  const headers = [
+    'separator:Tab',
+    'html:true',
+    'notetype:Basic',
+    'deck:splitbrain',
+    'tags column:3',
+  ];
   /** @param {string} html */
   const quoted = html => `"${html.replaceAll('"', '""')}"`;
-  const notes = cards.map(card => [quoted(card.question), quoted(card.answer), card.lesson].join('\t'));
+  const notes = cards.map(card =>
+    [quoted(card.question), quoted(card.answer), card.lesson].join('\t'),
+  );
   return `${[...headers.map(header => `#${header}`), ...notes].join('\n')}\n`;
 }

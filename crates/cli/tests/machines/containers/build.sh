@@ -6,7 +6,8 @@ cd "$(dirname "$0")"
 
 if ! podman image exists docker.io/library/debian:12-slim; then
     mmdebstrap --quiet --variant=apt bookworm - | podman import --quiet \
-        --change 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' - docker.io/library/debian:12-slim
+        --change 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' - \
+        docker.io/library/debian:12-slim
 fi
 for image in postgres:15 redis:7 node:18 alpine:3; do
     buildah build --quiet --layers --format docker --tag "docker.io/library/$image" "${image%:*}"

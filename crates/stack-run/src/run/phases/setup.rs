@@ -130,7 +130,7 @@ fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
     Ok(())
 }
 
-/// Stops the machines that share a volume with a step, so that it gets their files and they get its.
+/// Stops the machines that share a volume with a step, so that the two can exchange files.
 fn take_over_volumes(run: &mut Run<'_>, step: &Program) -> Result<(), Halt> {
     let system = run.system;
     let volumes =

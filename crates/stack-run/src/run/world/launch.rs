@@ -162,19 +162,7 @@ impl Launcher<'_> {
                 start.into_iter().chain(words.iter().map(|word| fill(word).into())).collect()
             }
         };
-        // An env file is written for another environment, so our `PATH` and `PORT` override it.
-        let mut variables = Vec::from_iter(context.variables.clone());
-        variables.retain(|(name, _)| self.system.env_of(program).all(|it| it.0 != *name));
-        let path = context.path.iter().map(|it| it.display().to_string() + ":");
-        variables.extend([
-            ("PATH".into(), String::from_iter(path) + &self.installed.path),
-            ("PYTHONUNBUFFERED".into(), "1".into()),
-        ]);
-        if program.listens {
-            variables.push(("PORT".into(), self.value(&Placeholder::Own(Own::Port))));
-        }
-        let env = self.system.env_of(program).chain(changes.iter().flat_map(|it| &it.env));
-        variables.extend(env.map(|(name, it)| (name.clone(), fill(it))));
+        let variables = self.host_variables(changes);
         keep_unusual_variables(&mut command, &variables);
         let directory = match program.preset {
             Some(_) => self.backend.data(self.host),
@@ -190,6 +178,25 @@ impl Launcher<'_> {
             hooks: None,
             container: None,
         }
+    }
+
+    fn host_variables(&self, changes: &[Version]) -> Vec<(String, String)> {
+        let program = self.system.program(self.host);
+        let context = changes.last().map_or(&program.context, |version| &version.context);
+        // An env file is written for another environment, so our `PATH` and `PORT` override it.
+        let mut variables = Vec::from_iter(context.variables.clone());
+        variables.retain(|(name, _)| self.system.env_of(program).all(|it| it.0 != *name));
+        let path = context.path.iter().map(|it| it.display().to_string() + ":");
+        variables.extend([
+            ("PATH".into(), String::from_iter(path) + &self.installed.path),
+            ("PYTHONUNBUFFERED".into(), "1".into()),
+        ]);
+        if program.listens {
+            variables.push(("PORT".into(), self.value(&Placeholder::Own(Own::Port))));
+        }
+        let env = self.system.env_of(program).chain(changes.iter().flat_map(|it| &it.env));
+        variables.extend(env.map(|(name, it)| (name.clone(), self.fill(it))));
+        variables
     }
 
     fn value(&self, placeholder: &Placeholder) -> String {

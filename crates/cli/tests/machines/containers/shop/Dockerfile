@@ -1,5 +1,5 @@
 FROM node:18
-WORKDIR /home/node/shop
+WORKDIR /usr/src/shop
 COPY . .
 USER node
 EXPOSE 3000
