@@ -155,7 +155,7 @@ impl Roots {
         // Everything else is reached through /proc.
         bind(Path::new("/proc"), &empty_directory(&mount_point.join("proc"))?)?;
         change_root(&directory)?;
-        self.mount_system_files(setup)?;
+        self.mount_system_files(setup).context("failed to prepare /dev and /etc")?;
         let mut definition = root.clone();
         for (mount, source) in definition.mounts.iter_mut().zip(sources) {
             let target = mount.target.clone();
@@ -265,10 +265,19 @@ fn replace_file(path: &Path, contents: &mut impl io::Read, setup: &Setup) -> io:
     set_times(path, setup.date())
 }
 
-/// Replaces whatever the image has at a path.
+/// Makes a path a directory without files, whatever the image has there.
 fn empty_directory(path: &Path) -> io::Result<PathBuf> {
-    remove(path)?;
-    fs::create_dir(path).map(|()| path.into())
+    // Before Linux 6.6, an overlay in memory cannot recreate a directory that was removed.
+    if fs::symlink_metadata(path).is_ok_and(|file| file.is_dir()) {
+        for entry in fs::read_dir(path)? {
+            // This fails for a subdirectory.
+            _ = fs::remove_file(entry?.path());
+        }
+    } else {
+        remove(path)?;
+        fs::create_dir(path)?;
+    }
+    Ok(path.into())
 }
 
 fn remove(path: &Path) -> io::Result<()> {
