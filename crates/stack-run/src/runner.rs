@@ -22,7 +22,7 @@ use setup_cache::{SetupCache, Stage, StageInputs};
 pub use test_cache::{Inputs, TestCache};
 
 /// The narrowest settings with which splitbrain works in a container.
-const DOCKER_RUN: &str = r#"    docker run --rm -it --user "$(id -u)" --cap-drop ALL --network none \
+const DOCKER_RUN: &str = r#"    docker run --rm -it --user "$(id -u):$(id -g)" --cap-drop ALL --network none \
       --security-opt seccomp=unconfined --security-opt apparmor=unconfined \
       --security-opt systempaths=unconfined \
       -v splitbrain:/cache -v "$PWD:/project" splitbrain"#;

@@ -343,3 +343,36 @@ fn init_points_to_the_compose_file_unless_there_is_no_engine() {
     write(&here, "compose.yaml", "services: { app: { imaeg: x } }");
     check(&here, "splitbrain sim system.toml", 3, &["system.toml:", "imaeg"]);
 }
+
+#[test]
+fn a_bundles_source_map_leads_to_the_projects_file() {
+    let code = r#"require("node:http").createServer(async (request, response) => {
+  await fetch(process.env.PAY + "/charges", { method: "POST" });
+  response.end();
+}).listen(3000);
+"#;
+    let config = r#"
+        machines.app = { build = ".", port = 3000, env.PAY = "{pay}" }
+        stubs.pay."POST /charges".json.id = 1
+        clients.buyer.requests = [{ post = "{app}/buy" }]
+    "#;
+    let dockerfile = "FROM node:18\nWORKDIR /srv\nCOPY . .\nCMD [\"node\", \"dist/main.js\"]";
+    let here = project("maps", &[("system.toml", config), ("Dockerfile", dockerfile)]);
+    sh(&here, "mkdir src dist");
+    write(&here, "src/shop.js", code);
+    write(&here, "dist/main.js", &format!("{code}//# sourceMappingURL=main.js.map"));
+    for (root, source) in [("", "webpack://shop/./src/shop.js"), ("../src", "shop.js")] {
+        let map = serde_json::json!({
+            "version": 3, "sourceRoot": root, "sources": [source], "sourcesContent": [code],
+            "names": [], "mappings": "AAAA;AACA;AACA;AACA",
+        });
+        write(&here, "dist/main.js.map", &map.to_string());
+        let observe = "splitbrain sim system.toml --seed 0 --observe";
+        check(
+            &here,
+            &format!("{observe} && cat .splitbrain/runs/latest/story.txt"),
+            0,
+            &["shop.js:2"],
+        );
+    }
+}

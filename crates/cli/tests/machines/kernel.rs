@@ -183,3 +183,23 @@ fn grep_finds_a_match_when_its_output_is_discarded() {
     write(&here, "system.toml", config);
     check(&here, "sim system.toml --seed 0 --shrink 0", 1, &["CHECK-FAILED"]);
 }
+
+#[test]
+fn the_host_is_hidden_and_a_threaded_program_can_set_its_user() {
+    let here = folder("hidden-host");
+    let probe = r#"
+import os, threading, time
+threading.Thread(target=time.sleep, args=[60], daemon=True).start()
+os.setuid(os.getuid())
+print("sees", os.uname().release, os.cpu_count(), os.listdir("/sys"), *os.listdir("files"))
+exit(1)
+"#;
+    std::fs::create_dir(here.join("files")).unwrap();
+    for name in ["b", "c", "a"] {
+        write(&here.join("files"), name, "");
+    }
+    write(&here, "probe.py", probe);
+    let config = "machines.app = 'sleep 9'\nclients.client = 'true'\n";
+    write(&here, "system.toml", &format!("{config}setup.probe = '/usr/bin/python3 probe.py'"));
+    check(&here, "sim system.toml", 3, &["sees 6.1.0-splitbrain 2 [] a b c"]);
+}
