@@ -201,5 +201,5 @@ exit(1)
     write(&here, "probe.py", probe);
     let config = "machines.app = 'sleep 9'\nclients.client = 'true'\n";
     write(&here, "system.toml", &format!("{config}setup.probe = '/usr/bin/python3 probe.py'"));
-    check(&here, "sim system.toml", 3, &["sees 6.1.0-splitbrain 2 [] a b c"]);
+    check(&here, "sim system.toml", 3, &["sees 6.1.0-splitbrain 2 ['devices', 'fs'] a b c"]);
 }
