@@ -53,7 +53,8 @@ test('the scaling game opens a linked design and runs it without Rust', async ()
   const reader = new Reader(page), known = page.problems.length;
   await open('/guide/scaling#design=v1/launch/cores=4');
   await reader.reach('launch');
-  assert.match(await reader.run(), /3 of 3 stars/);
+  // The third star needs a bad day.
+  assert.match(await reader.run(), /Won with 2 of 3 stars/);
   assert.deepEqual(page.problems.slice(known), []);
 });
 
