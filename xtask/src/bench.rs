@@ -9,11 +9,13 @@
 //!
 //! `cargo xtask bench live` measures real servers in place of all this: see bench/live.rs.
 //! `catches`, `planted` and `releases` measure the `system.toml` search: see bench/search.rs.
+//! `races` compares the race trials with Frontrun: see bench/races.rs.
 //! `scaling` compares the scaling game with real servers: see bench/scaling.rs.
 
 mod awdit;
 mod checkers;
 mod live;
+mod races;
 mod scaling;
 pub(crate) mod search;
 
@@ -93,6 +95,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
             bail!("--fixed and --check only apply to `bench planted` and `bench releases`")
         }
         ["catches"] => return search::catches::run(tree, options),
+        ["races"] => return races::run(tree, options),
         ["scaling"] => return scaling::run(tree, options),
         ["live"] => return live::run(tree, options, peers, quick),
         _ => ensure!(

@@ -171,10 +171,11 @@ const CHORES: [Chore; 22] = [
         options: &[
             ("scaling", "instead: compare the scaling game with real PostgreSQL and Redis"),
             ("live", "in place of these: real servers; with --peers, also those of etcd"),
+            ("races", "instead: compare the race trials with Frontrun"),
             ("catches", "instead: CPU seconds per catch, for the bugs in demos/shop"),
             ("planted", "instead: CPU seconds to find each bug in demos/planted"),
             ("releases", "instead: CPU seconds to find each bug in demos/releases"),
-            ("--program=FILE", "with these four: use this binary; repeat to compare (except live)"),
+            ("--program=FILE", "with these five: use this binary; repeat it with the last three"),
             ("--fixed", "with planted or releases: test the fixed versions"),
             ("--check", "with planted or releases: fail unless each bug is found"),
             ("--sim=OPTIONS", "with catches, planted or releases: options for `splitbrain sim`"),

@@ -24,7 +24,7 @@ const PYTHON_PROGRAMS: [&str; 2] = [
     "crates/stack-run/src/backend/hooks/python/",
 ];
 /// The same, for the programs that import third-party libraries.
-const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 17] = [
+const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 18] = [
     "course/analysis/guided/ crates/stack/src/report/bug_report/",
     "crates/cli/tests/machines/python_lines/",
     "demos/clusters/*/",
@@ -42,6 +42,7 @@ const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 17] = [
     "guide/",
     "tools/benches/catches/",
     "tools/benches/scaling/",
+    "tools/peers/frontrun/ tools/benches/scaling/servers.py",
 ];
 
 /// Those libraries need not be installed, so whatever comes from one is untyped.

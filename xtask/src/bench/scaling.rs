@@ -5,7 +5,7 @@
 
 use anyhow::{Context, Result, bail, ensure};
 
-use super::search::harness::{cached, execute};
+use super::search::harness::install_python_packages;
 use crate::tree::Tree;
 
 pub(super) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
@@ -16,11 +16,7 @@ pub(super) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     ensure!(build.status().context("start cargo")?.success(), "failed to build the game's model");
 
     let packages = tree.target().join("bench-scaling");
-    let requirements = tree.text("tools/benches/scaling/requirements.txt")?;
-    cached(&packages, &requirements, || {
-        let pip = "python3 -m pip install --disable-pip-version-check --target .";
-        execute(&packages, pip, &Vec::from_iter(requirements.lines().map(String::from)))
-    })?;
+    install_python_packages(&packages, &tree.text("tools/benches/scaling/requirements.txt")?)?;
 
     let mut benchmark = tree.program("python3", &["-Bu", "tools/benches/scaling/main.py"]);
     benchmark.env("PYTHONPATH", packages).arg(tree.file_of("examples/respond"));

@@ -119,6 +119,14 @@ pub(crate) fn verify(
     Ok(is_expected)
 }
 
+/// Installs the packages of a `requirements.txt` into `directory`, unless they are already there.
+pub(crate) fn install_python_packages(directory: &Path, requirements: &str) -> Result<()> {
+    cached(directory, requirements, || {
+        let pip = "python3 -m pip install --disable-pip-version-check --target .";
+        execute(directory, pip, &Vec::from_iter(requirements.lines().map(String::from)))
+    })
+}
+
 /// The names that `--only` selects, or all of them.
 pub(crate) fn select<'a>(names: &[&'a str], options: &[String]) -> Result<Vec<&'a str>> {
     let only = Vec::from_iter(values(options, "--only=").flat_map(|list| list.split(',')));
