@@ -18,8 +18,9 @@ const RUSTFLAGS: &str = "-Cpasses=sancov-module -Cllvm-args=-sanitizer-coverage-
     -Cllvm-args=-sanitizer-coverage-pc-table -Cllvm-args=-sanitizer-coverage-trace-compares \
     -Cdebug-assertions -Ccodegen-units=4 --cfg fuzzing";
 
-const PAGES: [&str; 4] = [
+const PAGES: [&str; 5] = [
     "course/block-headers/README.md",
+    "docs/internals/formats/histories.md",
     "docs/test/stack.md",
     "docs/reference/history-files.md",
     "docs/reference/system-file.md",

@@ -17,7 +17,7 @@ use crate::kept::Kept;
 
 /// A format of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "see docs/reference/trace-files.md")]
+#[expect(missing_docs, reason = "see docs/internals/formats/traces.md")]
 pub enum RunFormat {
     TraceFile,
     Events,

@@ -1,6 +1,6 @@
 /**
  * The state of each node at any event: its shapes, its fields and its timers. A trace has each of
- * these parts as a text, whenever it changes (docs/reference/trace-files.md).
+ * these parts as a text, whenever it changes (docs/internals/formats/traces.md).
  */
 import { lowerBound } from './links.js';
 import { NODE } from './trace.js';

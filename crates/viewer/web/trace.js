@@ -1,5 +1,5 @@
 /**
- * Reads a trace file into typed arrays. docs/reference/trace-files.md describes the format.
+ * Reads a trace file into typed arrays. docs/internals/formats/traces.md describes the format.
  *
  * A file may be cut short or damaged. It is then read up to the first bad chunk. Texts and bodies
  * stay bytes until somebody looks at them: a run can have a million.

@@ -11,7 +11,10 @@ use super::*;
 use crate::format::{Portions, WriteError, workloads, write};
 use crate::{Limits, Records};
 
-const FORMATS: &str = include_str!("../../../../docs/reference/history-files.md");
+const FORMATS: &str = concat!(
+    include_str!("../../../../docs/reference/history-files.md"),
+    include_str!("../../../../docs/internals/formats/histories.md")
+);
 
 fn read(file: &str) -> (Option<String>, Vec<Record>) {
     let portions = Portions::open(file.as_bytes(), Limits::default()).expect("a history");

@@ -5,7 +5,7 @@
 //! IDEA        Each event is a few small numbers, such as the time since the event before it and
 //!             the distance to its cause. Values that follow from the cause are left out. Chunks
 //!             with checksums keep the beginning of a file useful without its end.
-//! RULES       docs/reference/trace-files.md describes every byte. A reader trusts nothing: the
+//! RULES       docs/internals/formats/traces.md describes every byte. A reader trusts nothing: the
 //!             memory that it takes is in proportion to the file, and it never panics.
 //! READ NEXT   about.rs → chunks.rs → events.rs
 

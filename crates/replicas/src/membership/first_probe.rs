@@ -40,5 +40,5 @@ fn the_first_probe_comes_after_1_58_periods() {
     let periods: Vec<u128> = (0..32).flat_map(first_probes).collect();
     let thousandths = periods.iter().sum::<u128>() * 1_000 / periods.len() as u128;
     assert!(thousandths.abs_diff(EXPECTED) <= EXPECTED / 20, "{thousandths}");
-    assert_eq!((thousandths + 5) / 10, 155, "the figure in docs/reference/benchmarks.md");
+    assert_eq!((thousandths + 5) / 10, 155, "the figure in docs/internals/accuracy.md");
 }

@@ -1,5 +1,5 @@
 /**
- * Writes trace files for the tests: docs/reference/trace-files.md describes the format.
+ * Writes trace files for the tests: docs/internals/formats/traces.md describes the format.
  *
  * A run is given as plain objects: `{ about, lanes, texts, labels, messages, operations, events }`.
  * A message is `{ label, body }`. An event has the names of the JSON Lines, but `lane`, `to`, `from`,
