@@ -175,7 +175,7 @@ const CHORES: [Chore; 22] = [
             ("catches", "instead: CPU seconds per catch, for the bugs in demos/shop"),
             ("planted", "instead: CPU seconds to find each bug in demos/planted"),
             ("releases", "instead: CPU seconds to find each bug in demos/releases"),
-            ("--program=FILE", "with these five: use this binary; repeat it with the last three"),
+            ("--program=FILE", "use this binary; catches, planted and releases take several"),
             ("--fixed", "with planted or releases: test the fixed versions"),
             ("--check", "with planted or releases: fail unless each bug is found"),
             ("--sim=OPTIONS", "with catches, planted or releases: options for `splitbrain sim`"),

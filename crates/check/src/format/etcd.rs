@@ -1,7 +1,7 @@
 //! Reads the requests and answers in the reports of etcd's robustness tests.
 //!
 //! The reports have Go's structs with all their fields. Only those that are set remain, under short
-//! names: docs/reference/history-files.md lists them.
+//! names: docs/internals/formats/histories.md lists them.
 
 use splitbrain_core::End;
 

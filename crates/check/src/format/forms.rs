@@ -6,7 +6,7 @@
 //!             no value. A single field is the value itself. Several fields form a list.
 //! RULES       The type of a response is the type of its request with `_ok` at the end. The field
 //!             `key` always contains the key.
-//! READ NEXT   ours.rs; docs/reference/history-files.md has an example of each
+//! READ NEXT   ours.rs; docs/internals/formats/histories.md has an example of each
 
 use crate::Value;
 

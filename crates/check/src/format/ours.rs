@@ -1,5 +1,5 @@
 //! Reads splitbrain's own files, operation by operation, for any workload: see
-//! docs/reference/history-files.md.
+//! docs/internals/formats/histories.md.
 
 use std::io::Read;
 

@@ -1,5 +1,5 @@
-//! Tests with the examples of docs/reference/history-files.md, and with histories that each object
-//! must accept or reject.
+//! Tests with the examples of docs/reference/history-files.md and docs/internals/formats, and with
+//! histories that each object must accept or reject.
 
 mod conversions;
 mod files;

@@ -1,7 +1,7 @@
 //! Writes `calls.json`, from which the viewer draws a run's requests.
 //!
 //! The file includes the source lines that it refers to, so the viewer never has to open a path
-//! that a run names. Its field names are documented in docs/reference/run-files.md.
+//! that a run names. Its field names are documented in docs/internals/formats/runs.md.
 
 use std::collections::BTreeMap;
 

@@ -104,7 +104,7 @@ impl<'a> ClusterReport<'a> {
         self.partition.as_ref().map(|it| it.drawing(columns)).unwrap_or_default()
     }
 
-    /// The fields are documented in docs/reference/run-files.md.
+    /// The fields are documented in docs/internals/formats/runs.md.
     pub(super) fn json(&self) -> Value {
         let Record { begin, .. } = self.result.record;
         let mut quotes = Vec::from_iter(&self.leaders.quotes);
