@@ -7,6 +7,7 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from importlib import import_module
 from pathlib import Path
 from unittest.mock import patch
 
@@ -18,7 +19,7 @@ CART = 1
 
 # The shop starts its server when it is imported.
 with patch("http.server.ThreadingHTTPServer"), patch.dict(os.environ, PORT="0"):
-    import app
+    app = import_module("app")
 
 
 @contextmanager
