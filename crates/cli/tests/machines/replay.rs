@@ -69,6 +69,15 @@ fn commands_see_the_effect_of_a_step_and_of_no_later_one() {
 }
 
 #[test]
+fn replaying_a_run_that_never_failed_says_so() {
+    let here = retrying_client("passed");
+    check(&here, "sim system.toml --seed 0", 0, &[]);
+    check(&here, "replay", 0, &["this run passed when it was saved"]);
+    let (status, text) = with_input(&here, "replay run.json", "");
+    assert!(status == 1 && !text.contains("passed when it was saved"), "{text}");
+}
+
+#[test]
 fn a_race_stops_only_in_the_trial_that_its_report_shows() {
     let here = failed_race("race");
     let report = read(here.join(".splitbrain/runs/latest/story.txt"));

@@ -68,6 +68,11 @@ impl SavedRun {
         self.needs.check.as_deref().or(self.verdict["check"].as_str())
     }
 
+    /// Whether it was saved without a finding, as a run that `--seed` selects is.
+    pub(crate) fn has_passed(&self) -> bool {
+        self.verdict["verdict"] == "valid" && self.recipe.races.requests().is_empty()
+    }
+
     /// Whether a replay that passes would mean that a bug is gone.
     pub(crate) fn tests_fix(&self) -> bool {
         let has_failed = matches!(self.verdict["verdict"].as_str(), Some("invalid" | "unknown"));

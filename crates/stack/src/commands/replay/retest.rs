@@ -47,6 +47,12 @@ impl Replay<'_> {
         is_obsolete: &dyn Fn() -> bool,
     ) -> Result<u8, Halt> {
         let (system, mut is_shown) = (runner.system, false);
+        if self.saved.has_passed() {
+            _ = write_err(
+                "note: this run passed when it was saved. To test a fix, replay the number from the\n\
+                 failure's report.\n",
+            );
+        }
         let is_watched = !self.session.json && std::io::stdout().is_terminal();
         if let Some(quick) = is_watched.then(|| self.fails_as_before(runner, is_obsolete)).flatten()
         {
