@@ -204,6 +204,7 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Init { folder, client }) => {
             let why = "name the file too, as in 'splitbrain init system.toml --record'";
             anyhow::ensure!(client == options::init::NewClient::default(), why);
+            project_hint::reject_misspelled_system_file(&folder)?;
             course::init(&folder)
         }
         Some(Command::Watch { exercise }) => course::watch(exercise.as_deref(), beside),

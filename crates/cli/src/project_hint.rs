@@ -51,6 +51,19 @@ fn wrong_file(words: &[String]) -> Option<String> {
     })
 }
 
+/// `init` takes any name without `.toml` for a new lab, which has over a thousand files.
+pub(crate) fn reject_misspelled_system_file(lab: &Path) -> anyhow::Result<()> {
+    let name = lab.file_name().unwrap_or_default().to_string_lossy();
+    let is_similar = splitbrain_runner::nearest(&name, ["system.toml"]).is_some();
+    let looks_like_file = lab.extension().is_some() && !lab.is_dir();
+    anyhow::ensure!(
+        !(is_similar && looks_like_file),
+        "did you mean 'splitbrain init system.toml'? To start the course in {name}, create that \
+         directory first"
+    );
+    Ok(())
+}
+
 fn is_project_file(argument: &str) -> bool {
     let path = Path::new(argument);
     if is_system_file(argument) {
@@ -65,4 +78,20 @@ fn is_project_file(argument: &str) -> bool {
         || path.is_dir() && splitbrain_course::commands::in_lab();
     let is_file_name = path.extension().is_some() || argument.ends_with("file");
     !is_node && !argument.starts_with('-') && (path.exists() || is_file_name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_misspelled_system_file_is_rejected_as_a_lab() {
+        let is_rejected = |name: &str| reject_misspelled_system_file(Path::new(name)).is_err();
+        for name in ["sytem.tml", "system.yaml", "api/System.tom"] {
+            assert!(is_rejected(name), "{name}");
+        }
+        for name in [".", "lab", "system", "../splitbrain-lab", "lab.2027"] {
+            assert!(!is_rejected(name), "{name}");
+        }
+    }
 }

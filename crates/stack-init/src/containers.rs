@@ -7,6 +7,7 @@ use splitbrain_check::show::visible::shown;
 use splitbrain_images::compose::{Project, Service};
 use splitbrain_images::{Engine, resolve_compose};
 use splitbrain_stack_model::config::machine_name;
+use splitbrain_stack_run::output::write_out;
 
 use crate::document::Document;
 use crate::project::{regex, shell};
@@ -26,7 +27,11 @@ pub(crate) struct ComposeDraft {
 
 /// Returns `None` if this computer has no way to get the images. `files` are relative to `root`.
 pub(crate) fn draft(root: &Path, files: Vec<String>) -> Result<Option<ComposeDraft>> {
-    if files.is_empty() || Engine::find()?.is_none() {
+    if files.is_empty() {
+        return Ok(None);
+    }
+    if Engine::find()?.is_none() {
+        write_out("Neither Docker nor Podman is available, so the draft runs host programs.\n")?;
         return Ok(None);
     }
     let paths = Vec::from_iter(files.iter().map(|file| root.join(file)));

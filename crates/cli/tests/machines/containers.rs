@@ -335,11 +335,9 @@ fn init_points_to_the_compose_file_unless_there_is_no_engine() {
     write(&here, "visit.har", har);
     check(&here, "splitbrain init system.toml --har visit.har", 0, &[]);
     check(&here, "splitbrain sim compose.yaml --only-races", 0, &["races"]);
-    for line in
-        ["SPLITBRAIN_ENGINE=none splitbrain init host.toml", "splitbrain init other.toml --host"]
-    {
-        check(&here, &format!("rm -f host.toml; {line}"), 0, &["PostgreSQL"]);
-    }
+    let without_engine = "SPLITBRAIN_ENGINE=none splitbrain init host.toml";
+    check(&here, without_engine, 0, &["Neither Docker nor Podman", "PostgreSQL"]);
+    check(&here, "splitbrain init other.toml --host", 0, &["PostgreSQL"]);
     write(&here, "compose.yaml", "services: { app: { imaeg: x } }");
     check(&here, "splitbrain sim system.toml", 3, &["system.toml:", "imaeg"]);
 }
