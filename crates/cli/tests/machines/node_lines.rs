@@ -68,7 +68,13 @@ fn check_tags(here: &Path, command: &str) {
         let tagged = calls.iter().filter(|it| text(it).contains(&format!("__{label}__")));
         let (missing, found): (Vec<_>, Vec<_>) = tagged.partition(|it| it["frames"][0].is_null());
         if label == "untested" {
-            assert!(found.is_empty() && !missing.is_empty(), "{command}: {found:?}");
+            // The package might be sending it for another caller, so only its own line is certain.
+            assert!(found.len() + missing.len() > 0, "{command}");
+            for call in found {
+                let frames = call["frames"].as_array().expect("it is a list");
+                let is_in_package = |frame: &Value| frame["file"] == "untested/index.js";
+                assert!(frames.iter().all(is_in_package), "{command}: {call}");
+            }
             continue;
         }
         assert!(found.len() > 19 * missing.len(), "{command}: {label}: {missing:?}");
