@@ -308,6 +308,8 @@ fn an_edit_in_an_image_only_repeats_the_trials_of_its_request() {
 #[test]
 fn a_computer_that_cannot_simulate_exports_the_images_for_splitbrains_container() {
     let here = wallet("export");
+    // Podman cannot run a build step in the namespace below, so it needs the layers in its cache.
+    check(&here, "podman build .", 0, &[]);
     let restricted = "echo 0 > /proc/sys/user/max_user_namespaces && exec \"$0\" sim system.toml";
     let native = format!("unshare --map-root-user --mount sh -c '{restricted}' '{SPLITBRAIN}'");
     check(&here, &native, 3, &["docker run", "splitbrain sim system.toml"]);
