@@ -56,14 +56,19 @@ fn observe(here: &Path) -> Vec<Value> {
     saved(here, "calls")
 }
 
-/// Every tagged call must have the line in its tag, or none if that is 0.
+/// Every tagged call must have the line in its tag. If that is 0, it only has the library's line.
 fn check_tags(calls: &[Value], expected: &str) {
     let mut names = BTreeSet::new();
     for call in calls {
         let request = call["request"].as_str().expect("it is a string");
         let mut words = request.split(|it: char| !it.is_alphanumeric() && it != '@');
         let Some((name, line)) = words.find_map(|it| it.split_once('@')) else { continue };
-        assert_eq!(call["frames"][0]["line"].as_u64().unwrap_or(0).to_string(), line, "{call}");
+        let frames = call["frames"].as_array().expect("it is a list");
+        if line == "0" {
+            assert!(frames.len() == 1 && frames[0]["function"] == "write_all", "{call}");
+        } else {
+            assert_eq!(call["frames"][0]["line"].to_string(), line, "{call}");
+        }
         names.insert(name);
     }
     assert_eq!(Vec::from_iter(names).join(" "), expected);
@@ -100,15 +105,15 @@ fn threads_get_their_lines_and_keep_their_timing() {
 }
 
 #[test]
-fn a_library_task_has_no_line_unless_its_package_is_named() {
+fn a_library_only_gets_the_line_if_it_is_named_or_has_no_caller() {
     let here = project("tasks");
     configure(&here, &format!("{PLAIN} asyncio batches"), "");
-    check_tags(&observe(&here), "task unknown");
+    check_tags(&observe(&here), "direct task unknown");
     // This is the layout after `pip install --target lib`.
     sh(&here, "mv site-packages lib; mkdir lib/batcher-1.0.dist-info; ln -s lib site-packages");
-    check_tags(&observe(&here), "task unknown");
+    check_tags(&observe(&here), "direct task unknown");
     configure(&here, &format!("{PLAIN} asyncio batches"), "source = ['batcher']");
-    assert!(observe(&here).iter().any(|it| it["source"]["file"] == "batcher.py"));
+    assert!(observe(&here).iter().any(|call| call["source"]["function"] == "send_now"));
     configure(&here, PLAIN, "source = 1");
     check(&here, "sim system.toml", 3, &["a list of packages or directories"]);
 }
@@ -154,7 +159,7 @@ fn frameworks_and_drivers_get_their_lines() {
         assert_eq!(commit["frames"][0]["line"], line);
     }
     configure(&here, "venv/bin/python plain_site.py uvloop batches", "");
-    check_tags(&observe(&here), "task unknown");
+    check_tags(&observe(&here), "direct task unknown");
     configure(&here, "venv/bin/python plain_site.py uvloop", "");
     check_hang(&here, "tasks wait here", false);
     configure(&here, "venv/bin/python -m gevent.monkey $PWD/plain_site.py threads", "");

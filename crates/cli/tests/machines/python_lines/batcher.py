@@ -13,6 +13,10 @@ def send(data: bytes) -> None:
     queues[0].put_nowait(data)
 
 
+def send_now(writer: asyncio.StreamWriter, data: bytes) -> None:
+    writer.write(data)
+
+
 async def write_all() -> None:
     _, writer = await asyncio.open_connection("cache", 6379)
     while True:

@@ -55,9 +55,11 @@ async def serve() -> None:
         cache.write(command(tag("task")))
         assert await replies.readline()
         task_lock.release()
-        cache.close()
         if sys.argv[2:]:
+            batcher.send_now(cache, command(tag("direct")))
+            assert await replies.readline()
             batcher.send(command("unknown@0"))
+        cache.close()
         response.write(b"HTTP/1.1 204 OK\r\nConnection: close\r\n\r\n")
         response.close()
 
