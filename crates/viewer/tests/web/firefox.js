@@ -104,10 +104,16 @@ class Page {
     return this.send('ExecuteScript', { script: `return (${expression})`, args: [] });
   }
 
-  until(condition) {
-    return this.run(`(async () => {
-      do await new Promise(resolve => window.requestAnimationFrame(resolve)); while (!(${condition}));
-    })()`);
+  /** Waits until an expression holds in this document or a later one. */
+  async until(condition) {
+    try {
+      await this.run(`(async () => {
+        do await new Promise(resolve => window.requestAnimationFrame(resolve)); while (!(${condition}));
+      })()`);
+    } catch (error) {
+      if (!error.message.startsWith('Document was unloaded')) throw error;
+      await this.until(condition);
+    }
   }
 
   size(width, height) {
