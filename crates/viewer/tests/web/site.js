@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { browser } from './browser.js';
 import { host } from './host.js';
+import { Reader } from './scaling-reader.js';
 import { find, violations } from './tour-reader.js';
 
 const SITE = process.env.SPLITBRAIN_SITE;
@@ -86,7 +87,10 @@ test('a shared link has a preview', async () => {
 
 test('the scaling game runs a linked design', async () => {
   await open('scaling.html#design=v1/launch/cores=4');
-  await page.until(`${find('.scaling')}?.textContent.includes('3 of 3 stars')`);
+  const reader = new Reader(page);
+  await reader.reach('launch');
+  // The third star needs a bad day.
+  assert.match(await reader.run(), /Won with 2 of 3 stars/);
 });
 
 test('nothing was asked of another host, and nothing went wrong', () => {
