@@ -1,5 +1,5 @@
-//! The example files of docs/internals/formats/traces.md. Other programs are tested with them, so they
-//! must change only together with the format or the simulator. `UPDATE=1` writes them anew.
+//! The example files of docs/internals/formats/traces.md. Other programs are tested with them, so
+//! they must change only together with the format or the simulator. `UPDATE=1` writes them anew.
 
 use std::collections::BTreeSet;
 use std::fs;
