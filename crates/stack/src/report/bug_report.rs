@@ -297,7 +297,7 @@ impl Report<'_> {
             text += "Then cause these events at the points shown in the timeline:\n\n";
             let is_step = |it: &&Row| matches!(it.kind, RowKind::Fault | RowKind::Deploy);
             for row in self.rows.iter().filter(is_step) {
-                _ = writeln!(text, "1. {}", span(&row.words(&[], COLUMNS)));
+                _ = writeln!(text, "1. {}", span(&row.words(&[], 2 * COLUMNS)));
             }
             text +=
                 "\nA TCP proxy can delay or drop traffic, and `kill` can stop or pause a process.";

@@ -18,7 +18,7 @@ use splitbrain_stack_run::record::{ChangeKind, EntryKind, Frame, Operation, bare
 use splitbrain_stack_run::run::RunResult;
 
 use super::cluster::ClusterReport;
-use super::shorten::shortened;
+use super::shorten::{shortened, shortened_fault};
 use super::{changes, connections};
 use crate::report::source::Sources;
 
@@ -45,6 +45,8 @@ pub(super) struct Row {
     pub(super) kind: RowKind,
     pub(super) parties: String,
     pub(super) text: String,
+    /// For a fault that names the request it hit, the start of `text` up to that request.
+    lead: Option<String>,
     pub(super) response: String,
     /// The letter of the request that it belongs to, if the rows involve several.
     pub(super) label: Option<char>,
@@ -236,6 +238,7 @@ impl<'a> Formatter<'a> {
             kind,
             parties,
             text,
+            lead: None,
             response: String::new(),
             label: None,
             transaction: None,
@@ -378,29 +381,29 @@ impl<'a> Formatter<'a> {
             EntryKind::Completed(operation) => {
                 return Some(self.of_operation(at, *operation, listed));
             }
-            EntryKind::Fault { fault, call, .. } => {
-                let text = &self.fault_text(*fault, &entry.describe(self.system)?);
-                let (fault, call) = (
-                    self.result.recipe.fault(*fault),
-                    call.map(|it| &self.result.record.calls[it]),
-                );
-                match (call, &fault.trigger, &fault.target) {
-                    (Some(call), Trigger::Request { .. }, FaultTarget::Link) => {
-                        format!("{text}: {name}'s {}", call.text)
-                    }
-                    (Some(call), Trigger::Request { .. }, _) => {
-                        format!("{text}, just before {}", call.text)
-                    }
-                    _ => text.clone(),
-                }
-            }
+            EntryKind::Fault { fault, call, .. } => return self.of_fault(at, *fault, *call),
             _ => entry.describe(self.system)?,
         };
-        let call = if let EntryKind::Fault { call, .. } = entry.kind { call } else { None };
+        Some(self.row(at, RowKind::Fault, String::new(), text))
+    }
+
+    fn of_fault(&self, at: usize, id: FaultId, call: Option<CallId>) -> Option<Row> {
+        let record = &self.result.record;
+        let entry = &record.entries[at];
+        let fault = self.result.recipe.fault(id);
+        let effect = self.fault_text(id, &entry.describe(self.system)?);
         // A request that never arrived has no row of its own.
         let lost = call.filter(|it| self.entries.get(it).is_some_and(|it| it[1].is_none()));
         let frame = lost.and_then(|it| self.sources.frame_of(it)).cloned();
-        Some(Row { call, frame, ..self.row(at, RowKind::Fault, String::new(), text) })
+        let row = Row { call, frame, ..self.row(at, RowKind::Fault, String::new(), effect) };
+        let (Some(call), Trigger::Request { .. }) = (call, &fault.trigger) else {
+            return Some(row);
+        };
+        let lead = match fault.target {
+            FaultTarget::Link => format!("{}: {}'s ", row.text, self.system.name(entry.host)),
+            _ => format!("{}, just before ", row.text),
+        };
+        Some(Row { text: format!("{lead}{}", record.calls[call].text), lead: Some(lead), ..row })
     }
 }
 
@@ -444,6 +447,11 @@ impl Row {
     /// The row's request and response, shortened to this width. What differs from the similar
     /// statements among `neighbors` is kept.
     pub(super) fn words(&self, neighbors: &[Self], columns: usize) -> String {
+        if let Some(lead) = &self.lead
+            && let Some(request) = self.text.strip_prefix(lead)
+        {
+            return shortened_fault(lead, request, columns);
+        }
         let is_needless = self.response.eq_ignore_ascii_case("ok") || self.response.is_empty();
         let times = if self.times > 1 { format!(" ({} times)", self.times) } else { String::new() };
         let spare = columns.saturating_sub(width(&self.text) + times.len() + 3);

@@ -24,6 +24,25 @@ pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {
         let twin = others.find(|other| statement.is_like(other));
         return shown(&statement.fit(twin.as_ref(), room), room);
     }
+    abridged(text, room)
+}
+
+/// A fault's words, followed by the request that it hit. A lost request has no other row, so its
+/// table matters more than how the connection ended.
+pub(super) fn shortened_fault(lead: &str, request: &str, room: usize) -> String {
+    const REQUEST_MIN: usize = 30;
+    let whole = format!("{lead}{request}");
+    if width(&whole) <= room {
+        return shown(&whole, room);
+    }
+    let is_crowded = width(lead) + REQUEST_MIN > room;
+    let lead = if is_crowded { lead.replace("; the connection is reset", "") } else { lead.into() };
+    let request = abridged(request, room.saturating_sub(width(&lead)).max(1));
+    shown(&format!("{lead}{request}"), room)
+}
+
+/// The start of a request, without the quotes and column names that would hide its table.
+fn abridged(text: &str, room: usize) -> String {
     truncated(&unquoted(shorter(text).as_deref().unwrap_or(text)), room)
 }
 
@@ -78,6 +97,23 @@ mod tests {
         let query = "select available from stock where product = 'tea'";
         assert_eq!(truncated(&format!("{query} FOR UPDATE"), 30), "select available f… FOR UPDATE");
         assert_eq!(truncated(query, 30), "select available from stock w…");
+    }
+
+    #[test]
+    fn a_shortened_fault_names_the_table_of_the_request_that_it_hit() {
+        let lead = "the request is lost; the connection is reset: worker's ";
+        let insert = r#"INSERT INTO "django_q_task" ("id", "name") VALUES ('4f2a', 'send-mail')"#;
+        let narrow = "the request is lost: worker's INSERT INTO django_q_task ('4f2a', …";
+        assert_eq!(shortened_fault(lead, insert, 66), narrow);
+        let wide = format!("{lead}INSERT INTO django_q_task ('4f2a', 'send-mail')");
+        assert_eq!(shortened_fault(lead, insert, 110), wide);
+        assert_eq!(shortened_fault(lead, "COMMIT", 66), format!("{lead}COMMIT"));
+
+        let lead = "worker is killed, just before ";
+        let update = r#"UPDATE "jobs" SET "state" = 'done', "attempts" = 2 WHERE "jobs"."id" = 7"#;
+        let killed = "worker is killed, just before UPDATE jobs SET state … id = 7";
+        assert_eq!(shortened_fault(lead, update, 60), killed);
+        assert_eq!(shortened_fault(lead, update, 10), "worker is…");
     }
 
     #[test]
