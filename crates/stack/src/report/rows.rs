@@ -447,13 +447,13 @@ impl Row {
     /// The row's request and response, shortened to this width. What differs from the similar
     /// statements among `neighbors` is kept.
     pub(super) fn words(&self, neighbors: &[Self], columns: usize) -> String {
+        let times = if self.times > 1 { format!(" ({} times)", self.times) } else { String::new() };
         if let Some(lead) = &self.lead
             && let Some(request) = self.text.strip_prefix(lead)
         {
-            return shortened_fault(lead, request, columns);
+            return shortened_fault(lead, request, columns.saturating_sub(times.len())) + &times;
         }
         let is_needless = self.response.eq_ignore_ascii_case("ok") || self.response.is_empty();
-        let times = if self.times > 1 { format!(" ({} times)", self.times) } else { String::new() };
         let spare = columns.saturating_sub(width(&self.text) + times.len() + 3);
         let response = match is_needless {
             true => times,
@@ -461,5 +461,33 @@ impl Row {
         };
         let others = Vec::from_iter(neighbors.iter().map(|row| row.text.as_str()));
         shortened(&self.text, &others, columns.saturating_sub(width(&response))) + &response
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_fault_keeps_its_count_at_any_width() {
+        let lead = "the request is lost; the connection is reset: app's ";
+        let row = Row {
+            entry: 0,
+            at: 0,
+            step: None,
+            call: None,
+            frame: None,
+            kind: RowKind::Fault,
+            parties: String::new(),
+            text: format!("{lead}POST /charge"),
+            lead: Some(lead.into()),
+            response: String::new(),
+            label: None,
+            transaction: None,
+            request: None,
+            times: 2,
+        };
+        assert_eq!(row.words(&[], 80), format!("{lead}POST /charge (2 times)"));
+        assert_eq!(row.words(&[], 60), "the request is lost: app's POST /charge (2 times)");
     }
 }
