@@ -1,2 +1,2 @@
-SET lock_timeout = '2s';
+SET lock_timeout = '1s';
 ALTER TABLE orders ADD COLUMN note text;

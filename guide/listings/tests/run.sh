@@ -17,7 +17,6 @@ root=$(realpath "$tests/../../..")
 # The listings use the demo shop's dependencies, and its `db` and `redis` modules.
 install_javascript() {
     cp "$root"/demos/shop/express/{.npmrc,package*.json,db.js,redis.js} .
-    lengthen_statement_timeout 'statement_timeout: 2000' db.js
     npm ci --prefer-offline --no-audit --no-fund --ignore-scripts
     npm run check -- tests/server.js
     echo 'exec node tests/server.js' > server
@@ -26,17 +25,9 @@ install_javascript() {
 
 install_rust() {
     cp "$root"/demos/shop/axum/{Cargo.*,clippy.toml,src/db.rs,src/redis.rs} .
-    lengthen_statement_timeout 'statement_timeout=2s' db.rs
     sed -i 's|src/main.rs|tests/server.rs|' Cargo.toml
     printf '[lib]\npath = "lib.rs"\n' >> Cargo.toml
     rustfmt --check --edition 2024 tests/server.rs
-}
-
-# A query that waits behind add-column.sql must outlast its lock timeout of two seconds.
-lengthen_statement_timeout() {
-    local setting=$1 file=$2
-    grep -qF "$setting" "$file"
-    sed -i "s/$setting/${setting/2/3}/" "$file"
 }
 
 build() {
