@@ -69,9 +69,7 @@ fn check_tags(here: &Path, command: &str) {
         let (missing, found): (Vec<_>, Vec<_>) = tagged.partition(|it| it["frames"][0].is_null());
         if label == "untested" {
             // The package might be sending it for another caller, so only its own line is certain.
-            // In a bundle, the package has no file of its own.
-            let required = if command.contains("bundle") { &missing } else { &found };
-            assert!(!required.is_empty(), "{command}");
+            assert!(!found.is_empty(), "{command}");
             for call in found {
                 let frames = call["frames"].as_array().expect("it is a list");
                 let is_in_package = |frame: &Value| frame["file"] == "untested/index.js";
