@@ -1,6 +1,6 @@
 """Times Frontrun and splitbrain's race trials on demos/races, before and after its fix.
 
-Usage: main.py SPLITBRAIN FRONTRUN
+Usage: main.py SPLITBRAIN, in a virtual environment that has Frontrun
 """
 
 import os
@@ -52,9 +52,9 @@ def seconds_to_verdict(tool: Tool, directory: Path, is_fixed: bool) -> float:
 
 
 def main() -> None:
-    splitbrain, frontrun = sys.argv[1:]
+    splitbrain = sys.argv[1]
     race_trials = [splitbrain, "sim", "system.toml", "--only-races"]
-    exploration = [frontrun, sys.executable, "double_click.py"]
+    exploration = ["frontrun", sys.executable, "double_click.py"]
     tools = [
         Tool("splitbrain", race_trials, finding="RACE-DATA", success="passed"),
         Tool("Frontrun", exploration, finding="Race condition found", success="passed"),
