@@ -47,7 +47,10 @@ def seconds_to_verdict(tool: Tool, directory: Path, is_fixed: bool) -> float:
     elapsed = time.monotonic() - start
     exit_code, phrase = (0, tool.success) if is_fixed else (1, tool.finding)
     if result.returncode != exit_code or phrase not in result.stdout:
-        sys.exit(f"{tool.name} gave the wrong verdict:\n{result.stdout}{result.stderr}")
+        sys.exit(
+            f"expected {tool.name} to print {phrase!r} and exit with {exit_code}, "
+            f"but it exited with {result.returncode}:\n{result.stdout}{result.stderr}"
+        )
     return elapsed
 
 

@@ -21,12 +21,13 @@ pub(super) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         }
     }
     let splitbrain = match program {
-        Some(path) => Path::new(path).canonicalize().with_context(|| format!("find {path}"))?,
+        Some(path) if Path::new(path).is_file() => Path::new(path).canonicalize()?,
+        Some(path) => bail!("--program must be a splitbrain binary, but `{path}` is not a file"),
         None => tree.release_build()?,
     };
 
-    // Frontrun needs a virtual environment. It traces every module outside `site-packages`, and
-    // times out if that includes its own dependencies.
+    // Frontrun treats packages outside `site-packages` as user code, so without a virtual
+    // environment it traces its own dependencies and times out.
     let packages: Variant = toml::from_str(&tree.text("tools/peers/frontrun/packages.toml")?)?;
     let bins = packages.install(&tree.target().join("bench-races"))?;
 
@@ -35,6 +36,7 @@ pub(super) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     // The scaling benchmark has the module that starts PostgreSQL.
     benchmark.env("PYTHONPATH", tree.root.join("tools/benches/scaling"));
     benchmark.stdout(Stdio::inherit());
-    ensure!(benchmark.status().context("start python3")?.success(), "the benchmark failed");
+    let status = benchmark.status().context("failed to start `timeout`")?;
+    ensure!(status.success(), "the benchmark failed");
     Ok(true)
 }
