@@ -6,6 +6,7 @@
 mod action;
 mod capture;
 mod content;
+mod cookie_date;
 mod cookies;
 mod form;
 mod framing;

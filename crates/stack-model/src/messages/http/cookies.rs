@@ -1,7 +1,8 @@
 //! A client's cookies, with the rules of RFC 6265 for their paths, expiry and order.
 //!
-//! The `cookie` crate parses them. The jars that build on it, such as `cookie_store`, read the real
-//! clock and iterate in random order, so a run with one of them could not be replayed.
+//! The `cookie` crate parses them, except for their dates, of which it knows only a few formats.
+//! The jars that build on it, such as `cookie_store`, read the real clock and iterate in random
+//! order, so a run with one of them could not be replayed.
 
 use std::cmp::Reverse;
 
@@ -9,6 +10,7 @@ use cookie::Cookie;
 use splitbrain_core::SharedSort;
 
 use super::content::Style;
+use super::cookie_date;
 use super::message::Message;
 
 /// Browsers keep about as many for each site.
@@ -60,12 +62,11 @@ impl CookieJar {
             return;
         }
         // Like a browser, this corrects `Expires` for a server whose clock is wrong.
-        let server_time = response.header("date").and_then(parse_date).unwrap_or(scope.now);
+        let server_time = response.header("date").and_then(cookie_date::parse).unwrap_or(scope.now);
         for (_, header) in response.headers.iter().filter(|(name, _)| name == "set-cookie") {
             let Ok(cookie) = Cookie::parse(header.as_str()) else { continue };
             let max_age = cookie.max_age().map(time::Duration::whole_seconds);
-            let until_expiry =
-                cookie.expires_datetime().map(|at| at.unix_timestamp() - server_time);
+            let until_expiry = expiry(header).map(|at| at - server_time);
             let path = cookie.path().filter(|path| path.starts_with('/'));
             self.store(Stored {
                 path: path.unwrap_or_else(|| default_path(scope.target)).into(),
@@ -145,9 +146,11 @@ fn default_path(target: &str) -> &str {
     }
 }
 
-fn parse_date(date: &str) -> Option<i64> {
-    let cookie = Cookie::parse(format!("date=; Expires={date}")).ok()?;
-    Some(cookie.expires_datetime()?.unix_timestamp())
+/// The last valid `Expires` attribute of a `Set-Cookie` header.
+fn expiry(header: &str) -> Option<i64> {
+    let attributes = header.split(';').skip(1).filter_map(|attribute| attribute.split_once('='));
+    let dates = attributes.filter(|(name, _)| name.trim().eq_ignore_ascii_case("expires"));
+    dates.filter_map(|(_, date)| cookie_date::parse(date)).last()
 }
 
 #[cfg(test)]
@@ -185,6 +188,7 @@ mod tests {
             "set-cookie: a=1; Max-Age=10; Expires=Thu, 01 Jan 1970 00:00:01 GMT",
             "set-cookie: b=2; expires=Sat, 01-Jan-2000 00:01:00 GMT",
             "set-cookie: c=3",
+            "set-cookie: d=gone; EXPIRES = 1 January 1970 0:0:0 -0000; expires=never",
             "set-cookie: c=deleted; Max-Age=0",
         ];
         let jar = jar(Style::Browser, &headers);
