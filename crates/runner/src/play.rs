@@ -7,7 +7,8 @@ use serde_json::json;
 use splitbrain_explore::{Case, Played, Scenario};
 use splitbrain_lab::{Colour, Evidence, Keep, Session, Style, runs, telling, write_out};
 
-use crate::error::{Context, Result};
+use crate::error::{Context, Result, bail};
+use crate::nearest::nearest;
 use crate::options::{Given, Opt, Usage};
 use crate::program::Program;
 use crate::saved::read_text;
@@ -101,6 +102,16 @@ impl Told {
         runs: Option<&Path>,
     ) -> Result<Self> {
         let played = case.play(scenario).context(name)?;
+
+        // A program's own checker may have further IDs, so only the run can show that one is wrong.
+        if let Some(id) = &scenario.finds
+            && !played.is_as_told(scenario)
+            && splitbrain_judges::explain(id).is_none()
+            && let Some(near) = nearest(id, splitbrain_judges::ids())
+        {
+            bail!("{name}: unknown finding {id:?}; did you mean {near}?");
+        }
+
         Ok(Self {
             pages: telling(scenario, &played, style),
             finding: played.findings.first().map(|finding| finding.id.to_string()),
