@@ -1,5 +1,8 @@
 //! The times in the record of an operation: whole numbers, decimal numbers, or dates [RFC 3339].
 
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
 use super::events::short;
 use super::fields::{Field, Fields, Raw, Side};
 use super::mapping::Meaning;
@@ -60,8 +63,9 @@ pub(super) fn stamp(field: &Field<'_>) -> Result<Option<Stamp>, String> {
         }
         _ => None,
     };
-    let wrong =
-        || format!("a time must be a number or a date (RFC 3339), not {}", short(field.value));
+    let wrong = || {
+        format!("a time must be a number or a valid date (RFC 3339), not {}", short(field.value))
+    };
     stamp.map(Some).ok_or_else(wrong)
 }
 
@@ -101,20 +105,7 @@ fn decimal(text: &str) -> Option<i128> {
 
 /// `2031-04-02T08:15:00.12+02:00`, in nanoseconds since 1970.
 fn date(text: &str) -> Option<i128> {
-    let number = |text: &str, from: usize, to: usize| text.get(from..to)?.parse::<i128>().ok();
-    let (clock, zone) = text.get(17..)?.split_at(text.get(17..)?.find(['Z', 'z', '+', '-'])?);
-    let east = match zone.as_bytes() {
-        [b'Z' | b'z'] => 0,
-        [b'+', _, _, b':', _, _] => number(zone, 1, 3)? * 60 + number(zone, 4, 6)?,
-        [b'-', _, _, b':', _, _] => -number(zone, 1, 3)? * 60 - number(zone, 4, 6)?,
-        _ => return None,
-    };
-    // In a year that begins with March, the leap day comes last.
-    let month = number(text, 5, 7)? + 9;
-    let year = number(text, 0, 4)? + month / 12 - 1;
-    let days = year * 365 + year / 4 - year / 100 + year / 400 + (month % 12 * 153 + 2) / 5;
-    let hours = (days + number(text, 8, 10)? - 719_469) * 24 + number(text, 11, 13)?;
-    ((hours * 60 + number(text, 14, 16)? - east) * 60 * BILLION).checked_add(decimal(clock)?)
+    OffsetDateTime::parse(text, &Rfc3339).ok().map(OffsetDateTime::unix_timestamp_nanos)
 }
 
 #[cfg(test)]
@@ -130,5 +121,21 @@ mod tests {
             assert_eq!(date(wrong), None, "{wrong}");
         }
         assert_eq!((decimal("-1.5"), decimal("1.5e3")), (Some(-1_500_000_000), None));
+    }
+
+    #[test]
+    fn an_impossible_date_is_rejected() {
+        for wrong in [
+            "2031-31-01T00:00:00Z",
+            "2031-02-29T00:00:00Z",
+            "2031-04-31T00:00:00Z",
+            "2031-01-01T24:00:00Z",
+            "2031-01-01T00:61:00Z",
+            "2031-01-01T00:00:75Z",
+            "2031-01-01T00:00:00+01:99",
+        ] {
+            assert_eq!(date(wrong), None, "{wrong}");
+        }
+        assert!(date("2016-12-31 23:59:60Z").is_some(), "a leap second");
     }
 }
