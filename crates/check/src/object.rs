@@ -25,6 +25,7 @@ mod queues;
 mod recorded;
 mod registers;
 mod stream;
+mod successes;
 mod symptoms;
 mod total_queue;
 mod transactions;
@@ -46,6 +47,8 @@ pub use losses::losses;
 #[doc(hidden)]
 pub use misfits::{doubt, mostly_phantoms};
 pub use stream::Stream;
+#[doc(hidden)]
+pub use successes::evidence_gap;
 #[doc(hidden)]
 pub use symptoms::symptom;
 pub use transactions::ASSUMPTIONS;

@@ -15,7 +15,7 @@ use splitbrain_check::format::{Caveats, Nemesis};
 use splitbrain_check::object::{Fact, OBJECTS, Object, Question, guess, judge_guessed, symptom};
 use splitbrain_check::show::visible::{count, wrapped};
 use splitbrain_check::{Budget, FileError, Format, Value};
-use splitbrain_core::{Verdict, remark};
+use splitbrain_core::{Validity, Verdict, remark};
 use splitbrain_lab::{write_err, write_out};
 use splitbrain_runner::{COULD_NOT_RUN, columns, nearest};
 
@@ -235,6 +235,9 @@ fn judged_as_read(
     .map_err(|error| named(caveats::advised(error, &caveats)))?;
     verdict.remarks.extend(is_unnamed.then(|| (remark::ASSUMED.into(), UNNAMED.into())));
     caveats::qualify(&mut verdict, &caveats, object, &question);
+    if verdict.validity() == Validity::Valid {
+        verdict.undecided.extend(held.evidence_gap());
+    }
     let operations = held.len() as u64;
     let verdict = match stopped {
         None => verdict,

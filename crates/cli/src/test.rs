@@ -100,9 +100,7 @@ fn in_real_time<W: Judge>(options: &Test) -> Result<(u8, TestRun<W>)> {
         }
     };
     let mut own = options.account();
-    let wanted =
-        options.interval().and_then(|it| options.time_limit.as_nanos().checked_div(it.as_nanos()));
-    let counts = [run.history.operations.len() as u64, wanted.unwrap_or(0).try_into()?];
+    let counts = [run.history.operations.len() as u64, host.planned_requests()];
     processes::account_rate(&mut own, counts, !options.nemesis.is_empty());
     if !run.interrupted && options.exercise.is_none() {
         own.settle(&mut run.verdict);

@@ -343,3 +343,22 @@ fn the_headline_says_what_has_happened_and_after_which_fault() {
     save("twice.edn", edn(&[append(1), read("[1 1]")].join(";")));
     expect("check twice.edn", 1, "the system executed a request twice");
 }
+
+#[test]
+fn a_history_with_too_few_successes_is_inconclusive() {
+    let write = "0 invoke write 1; 0 ok write 1";
+    let read = "0 invoke read nil; 0 ok read 1";
+    let rejected = "0 invoke write 2; 0 fail write 2";
+    let mismatch = "0 invoke cas [5 6]; 0 fail cas [5 6]";
+    let swap = "0 invoke cas [1 1]; 0 ok cas [1 1]";
+    for (operations, status, words) in [
+        (&[(write, 1), (read, 1), (rejected, 30)][..], 2, "only 2 of 32 operations"),
+        (&[(write, 20), (read, 20), (mismatch, 9)], 2, "none of 9 cas operations"),
+        (&[(write, 20)], 2, "no read succeeded"),
+        (&[(write, 1), (read, 1), (swap, 1), (mismatch, 30)], 0, "valid"),
+    ] {
+        let events = operations.iter().flat_map(|(events, count)| vec![*events; *count]);
+        save("few.edn", edn(&Vec::from_iter(events).join(";")));
+        expect("check -m register few.edn", status, words);
+    }
+}

@@ -28,6 +28,8 @@ mod disk;
 pub mod encoding;
 mod erased;
 mod error_code;
+#[doc(hidden)]
+pub mod evidence;
 mod fault;
 #[doc(hidden)]
 pub mod fixed_point;

@@ -6,7 +6,6 @@
 pub const WEAK: &str = "weak";
 pub const WEAK_BECAUSE: &str = "this check is weak because";
 pub const WEAKER_BECAUSE: &str = "this check is weaker because";
-pub const WEAK_EVIDENCE: &str = "weak evidence";
 pub const NOT_TESTED: &str = "not tested";
 pub const NEVER_EXPIRED: &str = "timers that never expired";
 pub const NEVER_SENT: &str = "messages that were never sent";
@@ -44,8 +43,9 @@ pub enum Kind {
 /// The kind of the remarks with this key.
 pub fn kind(key: &str) -> Kind {
     match key {
-        WEAK | WEAK_BECAUSE | WEAKER_BECAUSE | WEAK_EVIDENCE | NOT_TESTED | NEVER_EXPIRED
-        | NEVER_SENT | NOTE => Kind::Weakness,
+        WEAK | WEAK_BECAUSE | WEAKER_BECAUSE | NOT_TESTED | NEVER_EXPIRED | NEVER_SENT | NOTE => {
+            Kind::Weakness
+        }
         STRONGEST | STRONGEST_KEPT | ASSUMED | HINT | ORDER | OTHERWISE | FIELDS | NOT_USED => {
             Kind::Notice
         }

@@ -5,10 +5,10 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
-use splitbrain_core::{Context, History, Node, NodeId, RequestId, Validity, Wal};
+use splitbrain_core::{Context, ErrorCode, History, Node, NodeId, RequestId, Validity, Wal};
 use splitbrain_judges::Judge;
 use splitbrain_lab::{Budget, Control, Measured, Plan, Progress, Report, Session, Style, campaign};
-use splitbrain_sim::{Cluster, Hosted, Judging, Recipe, RecipeError, Subject, Variety};
+use splitbrain_sim::{Cluster, Config, Hosted, Judging, Recipe, RecipeError, Subject, Variety};
 
 /// A set that each node keeps on its disk, and sends to all others again and again. A node syncs
 /// either before it answers, or only afterwards: then a crash at the wrong moment loses an
@@ -153,6 +153,8 @@ fn a_pass_says_how_many_worlds_are_not_decided() {
     let session = Session { style: Style::PLAIN, ..Session::here(false) };
     let passed = run(&subject::<true>(), &Plan { seeds: 0..5, ..Plan::standard(1) });
     assert!(!session.screen(&passed, None).contains("inconclusive"));
+    let mostly = Report { undecided: (3, Some("no read".into())), ..passed.clone() };
+    assert_eq!(mostly.validity(), Validity::Unknown);
     let report = Report { undecided: (2, Some("no read".into())), ..passed };
     let screen = session.screen(&report, None);
     assert!(screen.starts_with('✓') && screen.contains("2 runs are inconclusive"), "{screen}");
@@ -235,4 +237,47 @@ fn a_program_that_keeps_something_from_earlier_runs_is_told_so() {
         assert_eq!(failure.run.verdict.findings, std::slice::from_ref(finding));
     }
     assert_eq!(told(u64::MAX).finding.id, "SET-LOST");
+}
+
+/// A set that rejects most additions.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Busy;
+
+impl Node for Busy {
+    type Api = GSet;
+    type Message = ();
+    type Timer = ();
+    type Disk = Wal<(), u64>;
+
+    fn start(_: &mut Context<Self>) -> Self {
+        Self
+    }
+    fn on_request(&mut self, cx: &mut Context<Self>, id: RequestId, request: Request) {
+        match request {
+            Request::Add { element } if cx.disk.log().is_empty() => {
+                cx.disk.append(element);
+                cx.sync();
+                cx.reply(id, Response::AddOk);
+            }
+            Request::Add { .. } => cx.reply_error(id, ErrorCode::ABORT, "busy"),
+            Request::Read => {
+                let value = cx.disk.log().to_vec();
+                cx.reply(id, Response::ReadOk { value });
+            }
+        }
+    }
+    fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, (): ()) {}
+}
+
+#[test]
+fn a_search_in_which_almost_nothing_succeeded_is_inconclusive() {
+    let write = |_: &History<GSet>| String::new();
+    let judging = Judging { judge: |history, _| GSet::judge(history), write };
+    let mut plan = Plan { seeds: 0..5, variety: Variety::None, ..Plan::standard(1) };
+    plan.config = Config { nodes: 1, ..plan.config.calm() };
+
+    let report = run(&Hosted::<Busy>::new("busy", judging), &plan);
+    let screen = Session { style: Style::PLAIN, ..Session::here(false) }.screen(&report, None);
+    assert_eq!(report.validity(), Validity::Unknown, "{screen}");
+    assert!(screen.starts_with('?') && screen.contains("add operations succeeded"), "{screen}");
 }

@@ -16,7 +16,6 @@ use serde::Serialize;
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{ErrorCode, History, NodeId, Operation, Outcome, Time, remark};
 use splitbrain_judges::Judge;
-use splitbrain_judges::show::visible::{count, plural};
 
 /// The kind of fault that suspends a node.
 #[doc(hidden)]
@@ -25,8 +24,6 @@ pub const PAUSE: &str = "pause";
 pub(crate) const PARTITION: &str = "partition";
 /// A signal may need this time to stop all threads of a process.
 const SIGNAL_GRACE: Duration = Duration::from_millis(100);
-/// A run with fewer successful operations is weak evidence.
-const SUCCESSES_MIN: u64 = 10;
 
 /// What the faults of one kind have done in a run. A fault that hits three nodes counts three
 /// times.
@@ -131,42 +128,6 @@ pub fn undecided<'a>(effects: impl IntoIterator<Item = &'a Effect>) -> Vec<Strin
         _ => format!("no {} took effect: {why}", kinds.concat()),
     };
     reasons.into_iter().map(sentence).collect()
-}
-
-/// A remark for the verdict, if few operations of this history succeeded. The last reads do not
-/// count.
-#[doc(hidden)]
-pub fn weakness<W: Workload>(history: &History<W>) -> Option<(String, String)> {
-    let (mut all, mut writes) = ((0, 0), (0, 0));
-    for operation in history.operations.iter().filter(|it| !it.last) {
-        let ok = u64::from(matches!(operation.outcome, Outcome::Ok(_)));
-        all = (all.0 + ok, all.1 + 1);
-        if !W::is_query(&operation.request) {
-            writes = (writes.0 + ok, writes.1 + 1);
-        }
-    }
-    weakness_of(all, writes)
-}
-
-/// The same from the numbers of operations and of writes: those that succeeded, and all.
-#[doc(hidden)]
-pub fn weakness_of(operations: (u64, u64), writes: (u64, u64)) -> Option<(String, String)> {
-    let is_few = |(ok, all): (u64, u64)| ok * 3 < all;
-    let ((ok, all), what) = if is_few(operations) || operations.0 < SUCCESSES_MIN {
-        (operations, "operation")
-    } else if is_few(writes) {
-        (writes, "write")
-    } else {
-        return None;
-    };
-    let text = if ok == 0 {
-        format!("none of {} succeeded", plural(all, what))
-    } else if ok == all {
-        format!("the run had only {}", plural(all, what))
-    } else {
-        format!("only {} of {} succeeded", count(ok), plural(all, what))
-    };
-    Some((remark::WEAK_EVIDENCE.into(), text))
 }
 
 impl Tally {
@@ -324,14 +285,5 @@ mod tests {
         assert_eq!(hits(&[(900, 1_500), (1_010, 1_020), (1_500, 2_000), (2_100, 2_200)]), 2);
         assert_eq!(hits(&[(1_500, 1_510)]), 0);
         assert_eq!(hits(&[(1_500, 1_510), (3_500, 4_001)]), 1, "the second one was felt");
-    }
-
-    #[test]
-    fn few_successes_are_weak_evidence() {
-        let text = |all, writes| weakness_of(all, writes).map(|(_, text)| text);
-        assert_eq!(text((40, 100), (20, 50)), None);
-        assert_eq!(text((30, 100), (20, 50)).unwrap(), "only 30 of 100 operations succeeded");
-        assert_eq!(text((50, 100), (0, 50)).unwrap(), "none of 50 writes succeeded");
-        assert_eq!(text((4, 4), (2, 2)).unwrap(), "the run had only 4 operations");
     }
 }

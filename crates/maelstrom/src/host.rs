@@ -34,6 +34,7 @@ use std::fmt;
 use std::time::Duration;
 
 use splitbrain_core::account::Account;
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::workload::{Draw, Sizes, Workload};
 use splitbrain_core::{
     Finding, History, Injection, Key, NodeId, Operation, OperationId, Outcome, Ratio, Time, Trace,
@@ -222,10 +223,23 @@ pub fn test_with<W: Judge>(
             run.verdict.undecided.extend(is_unread.then(|| why.into()));
         }
         if run.verdict.undecided.is_empty() {
-            run.verdict.remarks.extend(effect::weakness(&run.history));
+            run.verdict.undecided.extend(evidence_gap(options, nemesis, &run.history));
         }
     }
     Ok((run, observed))
+}
+
+/// Says what is missing, if too few operations succeeded.
+fn evidence_gap<W: Judge>(
+    options: &TestOptions,
+    nemesis: &Nemesis,
+    history: &History<W>,
+) -> Option<String> {
+    let successes = Successes::of_history(history);
+
+    // An exercise may ask for only some of its workload's operations.
+    let successes = if nemesis.may_miss { successes.supported() } else { successes };
+    successes.gap_in_plan(1, options.planned_requests())
 }
 
 /// Adds the kinds of faults that never took effect to the account.

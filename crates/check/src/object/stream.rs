@@ -10,12 +10,15 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_core::{OperationId, ProcessId, Verdict};
+use splitbrain_core::evidence::{Counts, Successes};
+use splitbrain_core::{End, OperationId, ProcessId, Verdict};
 
+use super::successes::unread;
 use super::transactions::{Kind, Reading};
 use super::{Fact, Object, Question};
 use crate::record::Record;
 use crate::show::Shown;
+use crate::transaction::MicroOp;
 use crate::{FileError, Value};
 
 /// A history of transactions that is being read.
@@ -102,6 +105,22 @@ impl Stream {
     /// The approximate size in bytes.
     pub fn bytes(&self) -> u64 {
         self.reading.history.kept_bytes() + size_of_val(&self.lines[..]) as u64
+    }
+
+    /// Says what is missing, if the transactions are too little evidence.
+    #[doc(hidden)]
+    pub fn evidence_gap(&self) -> Option<String> {
+        let history = &self.reading.history;
+        let is_read = |op: MicroOp<'_>| matches!(op, MicroOp::Read { .. });
+
+        let (mut successes, mut has_read) = (Successes::default(), false);
+        for id in history.ids() {
+            let is_ok = history.outcome(id) == End::Ok;
+            let kind = if history.ops(id).all(is_read) { "read-only txn" } else { "txn" };
+            successes.count(kind, Counts { sent: 1, succeeded: is_ok.into(), unsupported: 0 });
+            has_read |= is_ok && history.ops(id).any(is_read);
+        }
+        successes.gap(1).or_else(|| unread(history.len(), has_read))
     }
 
     /// Judges the history. Ignores the records in `question`.

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use splitbrain_core::account::Account;
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::{Described, End, History, SharedSort, Validity, Verdict};
 use splitbrain_judges::Judge;
@@ -12,7 +13,6 @@ use splitbrain_lab::{
     CAUSES, Counts, Evidence, Keep, Latency, Metrics, Requests, Screen, Session, Step, runs,
     write_err, write_out,
 };
-use splitbrain_maelstrom::effect::weakness;
 use splitbrain_serve::chaos::{Observed, Tested};
 
 use super::logs;
@@ -64,7 +64,8 @@ pub(super) fn judge<W: Judge>(tested: Tested<W>, models: &[Model]) -> Result<Jud
         verdict.undecided.push("no request succeeded, so nothing was tested".into());
     }
     if verdict.validity() == Validity::Valid {
-        verdict.remarks.extend(weakness(&history));
+        // The clients send requests for as long as the test runs.
+        verdict.undecided.extend(Successes::of_history(&history).gap_in_plan(1, u64::MAX));
     }
     let writes = succeeded().filter(|it| !W::is_query(&it.request)).count() as u64;
     let mut text = Vec::new();

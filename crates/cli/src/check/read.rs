@@ -65,6 +65,13 @@ impl Held {
         }
     }
 
+    pub(super) fn evidence_gap(&self) -> Option<String> {
+        match self {
+            Self::Records(records) => splitbrain_check::object::evidence_gap(records),
+            Self::Stream(stream, _) => stream.evidence_gap(),
+        }
+    }
+
     pub(super) fn shown(&self, operation: OperationId) -> Shown {
         match self {
             Self::Records(records) => shown(records, operation),

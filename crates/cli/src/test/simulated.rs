@@ -3,10 +3,10 @@
 use splitbrain_core::account::Account;
 use splitbrain_core::{FaultKind, Validity};
 use splitbrain_judges::Judge;
-use splitbrain_judges::show::visible::{count, wrapped};
+use splitbrain_judges::show::visible::count;
 use splitbrain_lab::Report;
 use splitbrain_maelstrom::TestOptions;
-use splitbrain_maelstrom::effect::{IdlePartitions, weakness_of};
+use splitbrain_maelstrom::effect::IdlePartitions;
 use splitbrain_maelstrom::host::{Traffic, account_options};
 use splitbrain_maelstrom::router::Witness;
 
@@ -17,7 +17,7 @@ use crate::processes;
 /// messages.
 pub(super) fn account<W: Judge>(
     subject: &Witness,
-    Report { metrics, .. }: &Report,
+    Report { metrics, worlds, .. }: &Report,
     options: &TestOptions,
     account: &mut Account,
 ) {
@@ -42,6 +42,11 @@ pub(super) fn account<W: Judge>(
             None => {}
         }
     }
+
+    // Unlike a built-in node, the program must support every operation of its workload.
+    let gap = metrics.successes.gap_in_plan(*worlds, options.planned_requests());
+    account.missing.extend(gap);
+
     let with_services = subject.uses_services().into();
     let traffic = Traffic { between_nodes: metrics.messages, with_services, ..Traffic::default() };
     account_options::<W>(options, traffic, account);
@@ -50,18 +55,13 @@ pub(super) fn account<W: Judge>(
 const NO_MESSAGE: &str =
     "the nodes exchanged no messages. If that is expected, test without partitions";
 
-/// The text below the verdict: the faults of a pass, its weakness, and the first traceback.
+/// The text below the verdict: the faults of a pass, and the first traceback.
 pub(super) fn notes(subject: &Witness, report: &Report) -> String {
     let (mut lines, metrics) = (Vec::new(), &report.metrics);
     if report.validity() == Validity::Valid {
         let kinds = metrics.faults.iter().map(|(kind, n)| format!("{} {}", name(kind), count(*n)));
         let kinds = kinds.collect::<Vec<_>>().join(", ");
         lines.extend((!kinds.is_empty()).then(|| processes::row("faults", &kinds)));
-        let weak =
-            weakness_of((metrics.ok, metrics.operations), (metrics.written, metrics.updates));
-        lines.extend(
-            weak.iter().flat_map(|(name, text)| wrapped(&format!("{name}: {text}"), 78, 2)),
-        );
     }
     let failure = report.failure.as_ref();
     let traceback = subject.traceback(failure.map(|failure| failure.seed));

@@ -75,9 +75,9 @@ fn an_operator_misses_a_program_without_probes_or_without_data() {
 }
 
 #[test]
-fn a_pass_with_few_successes_says_so() {
+fn few_successes_are_inconclusive() {
     let told = store("--faults none --time-limit 2", "refuses");
-    told.check(0, &["weak evidence: "]);
+    told.check(2, &["too few to check"]);
 }
 
 #[test]

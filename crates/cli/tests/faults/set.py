@@ -48,7 +48,7 @@ def gossip(others):
 def answer(body):
     if body["type"] == "read":
         return {"type": "read_ok", "value": elements()}
-    if flaw == "refuses" and body["msg_id"] % 10:
+    if flaw == "refuses" and body["msg_id"] % 50:
         return {"type": "error", "code": 11}
     keep([body["element"]])
     return {"type": "add_ok"}

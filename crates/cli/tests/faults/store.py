@@ -29,7 +29,7 @@ def execute(command, key, value=None, _=None, expected=None):
             return "$-1" if now is None else f"${len(now)}\r\n{now}"
         if flaw == "raises" and expected:
             raise KeyError(key)
-        if flaw == "refuses" and int(value) % 10:
+        if flaw == "refuses" and int(value) % 50:
             return "-CLUSTERDOWN busy"
         if expected not in (None, now):
             return "$-1"

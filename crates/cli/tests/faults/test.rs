@@ -103,11 +103,9 @@ fn signals_miss_a_program_that_has_detached_itself() {
 }
 
 #[test]
-fn a_pass_with_few_successes_says_so() {
+fn few_successes_are_inconclusive() {
     let told = set("--node-count 1 --time-limit 2", "refuses");
-    told.check(0, &["weak evidence: "]);
-    let told = set("--node-count 1 --time-limit 2", "none");
-    assert!(!told.screen.contains("weak"), "{}", told.screen);
+    told.check(2, &["add operations succeeded"]);
 }
 
 /// Tests a program of `demos/python` on three nodes, with these options.

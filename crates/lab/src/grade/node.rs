@@ -235,7 +235,7 @@ impl<'a> Grading<'a> {
         let limit =
             Missed::limit(report, readings).filter(|_| is_whole || report.failure.is_some());
         graded.missed_in_proof = limit.or(cost).cloned();
-        let said = match (standing, &graded.missed_in_proof, &report.undecided.1) {
+        let said = match (standing, &graded.missed_in_proof, report.why_inconclusive()) {
             (_, Some(reading), _) => format!("{reading}, in {clusters}"),
             (Standing::Won, ..) => format!("passed in {clusters}"),
             (Standing::Missed, ..) => format!("failed in one of {clusters}"),

@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use splitbrain_core::account::Account;
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::{Finding, Validity, Verdict};
 use splitbrain_sim::measures::{Measures, Pool};
 use splitbrain_sim::{
@@ -175,23 +176,31 @@ impl Report {
             worlds: 1,
             wanted: 1,
             undecided: (is_undecided.into(), run.verdict.undecided.first().cloned()),
-            metrics: run.metrics.clone(),
+            // A replay asks whether one failure is gone, and the fix may be to reject its requests.
+            metrics: Metrics { successes: Successes::default(), ..run.metrics.clone() },
             digest: run.digest,
             failure: None,
             elapsed,
         }
     }
 
-    /// Invalid if a cluster failed. Unknown if no cluster could be judged, or if the search was
-    /// stopped before its last cluster. Otherwise valid.
-    pub const fn validity(&self) -> Validity {
+    /// Invalid if a run failed. Unknown if the runs are too little evidence, or if the search was
+    /// stopped before its last run. Otherwise valid.
+    pub fn validity(&self) -> Validity {
         if self.failure.is_some() {
             Validity::Invalid
-        } else if self.worlds < self.wanted || self.undecided.0 == self.worlds {
+        } else if self.worlds < self.wanted
+            || !self.metrics.is_conclusive(self.worlds, self.undecided.0)
+        {
             Validity::Unknown
         } else {
             Validity::Valid
         }
+    }
+
+    /// Why a search that has run to its end is inconclusive, if its runs say.
+    pub(crate) fn why_inconclusive(&self) -> Option<String> {
+        self.metrics.evidence_gap(self.worlds).or_else(|| self.undecided.1.clone())
     }
 }
 

@@ -315,11 +315,10 @@ impl Session {
         let stopped = (worlds < wanted)
             .then(|| format!("stopped after {} of {}", count(worlds), plural(wanted, "run")));
         let mut undecided = Verdict {
-            undecided: stopped.into_iter().chain(report.undecided.1.clone()).collect(),
+            undecided: stopped.into_iter().chain(report.why_inconclusive()).collect(),
             ..Verdict::default()
         };
-        let mut passed =
-            Verdict { remarks: weakness(report).into_iter().collect(), ..Verdict::NOTHING };
+        let mut passed = Verdict { remarks: weakness(report), ..Verdict::NOTHING };
         account.settle(&mut undecided);
         account.settle(&mut passed);
         let mut next = Vec::new();
@@ -376,12 +375,18 @@ impl Session {
     }
 }
 
-/// A remark on the clusters in which the judge has not decided, if there are any.
-fn weakness(report: &Report) -> Option<(String, String)> {
-    let (undecided @ 1.., Some(why)) = &report.undecided else { return None };
-    let verb = if *undecided == 1 { "is" } else { "are" };
-    let text = format!("{} {verb} inconclusive ({why})", plural(*undecided, "run"));
-    Some((remark::WEAKER_BECAUSE.into(), text))
+/// Warnings about the runs that the checker has not decided, and about unsupported operations.
+fn weakness(report: &Report) -> Vec<(String, String)> {
+    let mut warnings = Vec::new();
+    if let (undecided @ 1.., Some(why)) = &report.undecided {
+        let verb = if *undecided == 1 { "is" } else { "are" };
+        let text = format!("{} {verb} inconclusive ({why})", plural(*undecided, "run"));
+        warnings.push((remark::WEAKER_BECAUSE.into(), text));
+    }
+    for kind in report.metrics.successes.unsupported() {
+        warnings.push((remark::WEAKER_BECAUSE.into(), format!("the node does not support {kind}")));
+    }
+    warnings
 }
 
 /// How much a search tried, and how far its failure was shrunk.

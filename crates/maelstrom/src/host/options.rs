@@ -77,6 +77,13 @@ pub struct Log {
 }
 
 impl TestOptions {
+    /// The number of requests that the rate and the time limit ask for.
+    pub fn planned_requests(&self) -> u64 {
+        let interval = self.request_interval.unwrap_or_default();
+        let requests = self.time_limit.as_nanos().checked_div(interval.as_nanos()).unwrap_or(0);
+        requests.try_into().unwrap_or(u64::MAX)
+    }
+
     /// A test of `program` with Maelstrom's defaults.
     pub fn maelstrom(program: impl Into<PathBuf>) -> Self {
         Self {

@@ -107,11 +107,12 @@ impl Union {
     }
 
     /// Invalid if a cluster (the run of one seed) failed, or if two results for the same seeds
-    /// differ. Unknown if results are missing, or if no cluster could be judged.
+    /// differ. Unknown if results are missing, or are too little evidence.
     pub(super) fn validity(&self) -> Validity {
+        let Tally { worlds, undecided, metrics, .. } = &self.tally;
         if self.tally.failed() > 0 || !self.different.is_empty() {
             Validity::Invalid
-        } else if !self.missing.is_empty() || self.tally.undecided == self.tally.worlds {
+        } else if !self.missing.is_empty() || !metrics.is_conclusive(*worlds, *undecided) {
             Validity::Unknown
         } else {
             Validity::Valid

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::{Verdict, remark};
 
 /// The cost of one run, or of many runs together.
@@ -24,6 +25,9 @@ pub struct Metrics {
     pub failed: u64,
     /// Operations with an unknown outcome.
     pub unknown: u64,
+    /// How the operations of each kind have ended.
+    #[serde(default, skip_serializing_if = "Successes::is_empty")]
+    pub successes: Successes,
     /// Messages between nodes before the end of the faults.
     pub messages: u64,
     /// The size of these messages in bytes, [encoded](crate::Hosted::encoded) or estimated.
@@ -73,6 +77,18 @@ impl Metrics {
         self.missed = verdict.count(remark::MISSED);
     }
 
+    /// Says what is missing, if too few operations succeeded in these `runs`.
+    pub fn evidence_gap(&self, runs: u64) -> Option<String> {
+        self.successes.supported().gap(runs)
+    }
+
+    /// Whether a search without a failure may pass. The checker must have decided most of its
+    /// `runs`, and enough operations must have succeeded.
+    pub fn is_conclusive(&self, runs: u64, undecided_runs: u64) -> bool {
+        let is_mostly_decided = undecided_runs < runs && undecided_runs <= runs / 2;
+        is_mostly_decided && self.evidence_gap(runs).is_none()
+    }
+
     /// Planned operations that were never sent, because their clients were still waiting for
     /// earlier answers when the time was over.
     pub const fn unsent(&self) -> u64 {
@@ -108,6 +124,7 @@ impl Metrics {
         ] {
             *mine += theirs;
         }
+        self.successes.add(&other.successes);
         self.latency.add(&other.latency);
         self.spread.add(&other.spread);
         for (name, count) in &other.reached {

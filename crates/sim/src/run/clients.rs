@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use splitbrain_core::account::Errors;
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::{Draw, Fact, Progress, Sizes, Workload};
 use splitbrain_core::{
@@ -278,6 +279,10 @@ impl<W: Workload> Operations for Clients<W> {
         }
         operation.completed = Some(at);
         operation.outcome = outcome;
+    }
+
+    fn successes(&self, operations: &[OperationId]) -> Successes {
+        Successes::of(operations.iter().map(|id| &self.history.operations[id.index()]))
     }
 
     fn observe(&self, errors: &mut Errors, has_keys: &mut bool) {

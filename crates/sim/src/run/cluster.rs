@@ -9,6 +9,7 @@ use std::panic::Location;
 
 use splitbrain_core::account::Errors;
 use splitbrain_core::consensus::{Observer, Status};
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::place::Meters;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::Fact;
@@ -504,6 +505,13 @@ pub trait Operations {
     #[doc(hidden)]
     fn are_transactions(&self) -> bool {
         false
+    }
+
+    /// Counts how these operations have ended.
+    #[doc(hidden)]
+    fn successes(&self, operations: &[OperationId]) -> Successes {
+        let _ = operations;
+        Successes::default()
     }
 
     /// Adds the errors that the clients got, and notes whether a drawn key has changed a request.

@@ -49,8 +49,8 @@ impl Simulated {
         Self::of(subject.name(), Measured::replay(&*subject, recipe, Effort::NONE))
     }
 
-    /// Whether the node passed: no run failed, at least one run could be checked, and the
-    /// configured lies, incidents and limits took effect.
+    /// Whether the node passed: no run failed, most runs could be checked, enough operations
+    /// succeeded, and the configured lies, incidents and limits took effect.
     pub fn is_valid(&self) -> bool {
         self.measured.report().validity() == Validity::Valid
     }

@@ -70,9 +70,9 @@ pub(super) fn passed(
         let standing = if is_kept { Standing::Won } else { graded.standing(medal) };
         row(graded.name_of(medal, exercise), standing, said)
     };
-    let said = match (graded.standing(Medal::Correct), &report.undecided.1) {
+    let said = match (graded.standing(Medal::Correct), report.why_inconclusive()) {
         (Standing::Won, _) => format!("passed in {}", plural(report.worlds, "run")),
-        (_, Some(why)) => why.clone(),
+        (_, Some(why)) => why,
         _ => format!("stopped after {}", plural(report.worlds, "run")),
     };
     lines.push(medal(Medal::Correct, &said));

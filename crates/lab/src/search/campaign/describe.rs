@@ -31,6 +31,7 @@ pub fn describe(report: &Report) -> Value {
         "worlds": report.worlds,
         "worlds_wanted": report.wanted,
         "worlds_undecided": report.undecided.0,
+        "missing_evidence": report.metrics.evidence_gap(report.worlds),
         "digest": format!("{:016x}", report.digest),
         "failure": failure,
         "metrics": report.metrics,

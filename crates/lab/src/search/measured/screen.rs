@@ -67,6 +67,7 @@ impl Measured {
                     let undecided = count(report.undecided.0);
                     format!("the responses in {undecided} of {clusters} were not checked: {why}")
                 });
+                let why = report.metrics.evidence_gap(report.worlds).or(why);
                 let (ink, mark, says) = match validity {
                     Validity::Valid => {
                         (Ink::Good, '✓', no_error(report.worlds, !self.account.idle.is_empty()))

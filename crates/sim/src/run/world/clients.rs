@@ -327,6 +327,7 @@ impl<'a> World<'a> {
     }
 
     fn count_outcome(&mut self, operation: OperationId, kind: AnswerKind, took: u64) {
+        self.counted.push(operation);
         match kind {
             AnswerKind::Ok => {
                 self.metrics.ok += 1;
