@@ -39,6 +39,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod topology;
+mod vacuous;
 
 pub use builtin::{
     AS_NUMBER, Builtin, GENERATED_IDS, Received, Request, RequestList, Selector, Stub,

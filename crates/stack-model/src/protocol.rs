@@ -33,6 +33,7 @@ pub use effect::Effect;
 pub use postgres::display_text as display_postgres_text;
 pub use signature::{Resource, Signature};
 pub use smtp::PROTOCOL as SMTP;
+pub(crate) use sql::outline as sql_outline;
 
 use crate::ids::Side;
 use crate::text::secrets::Secrets;

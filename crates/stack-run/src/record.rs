@@ -5,6 +5,7 @@ mod details;
 mod digest;
 mod entry;
 pub mod footprint;
+pub mod lists;
 pub mod logs;
 pub mod snapshot;
 mod steps;
@@ -35,6 +36,7 @@ use splitbrain_stack_model::recipe::patterns::{Patterns, SEGMENTS, Sample};
 use splitbrain_stack_model::text::secrets::Secrets;
 use typed_index_collections::TiVec;
 
+use lists::ListProgress;
 use logs::{Log, LogFiles};
 pub use transactions::Transactions;
 
@@ -63,6 +65,10 @@ pub struct Record {
     /// What the simulator denied each host, in order.
     pub denials: LiteMap<HostId, Vec<String>>,
     pub secrets: Secrets,
+    /// The progress of each client that has a request list.
+    pub lists: LiteMap<HostId, ListProgress>,
+    /// If the run was extended for its request lists, how long two passes through them took.
+    pub list_time: u64,
     /// Why request lists could not read their responses.
     pub unreadable_responses: BTreeSet<String>,
     /// The `followed-by` checks that found repeated values, and a call for each of their rows.

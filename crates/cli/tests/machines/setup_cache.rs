@@ -153,7 +153,8 @@ fn unrelated_edits_keep_the_steps_and_give_the_uncached_run() {
     assert_eq!(stored.len(), 2);
 
     project.shell("mkdir -p .splitbrain; touch .gitignore .env.visitor");
-    let config = format!("test.time = '3s'\nchecks.fine = 'true'\n{}", CONFIG.replace("99", "98"));
+    let config =
+        format!("test.time = '3s'\nchecks.fine = 'test -d .'\n{}", CONFIG.replace("99", "98"));
     write(&project.directory, "system.toml", &config);
     assert_eq!(result(&project.run()), result(&uncached()));
     assert_eq!(project.entries(), stored);

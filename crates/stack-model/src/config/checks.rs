@@ -8,7 +8,7 @@ use super::fields::{Entry, Fields, Parsed, choices};
 use super::model::{Check, Command, Model, Program, Role, Rule, System};
 use super::programs::use_container;
 use super::queries::{Layout, database, query_program};
-use super::{clients, followed_by, stubs};
+use super::{clients, followed_by, stubs, vacuous};
 use crate::messages::http::Route;
 use crate::messages::mail::SEND;
 
@@ -80,11 +80,20 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         (None, Some(line)) => Program { command: Command::Shell(line), ..Program::default() },
         (None, None) => return Err(entry.error(format!("{} needs run, sql or model", entry.key))),
     };
+    reject_vacuous(system, &check, fields.get("sql").or(fields.get("run")).unwrap_or(entry))?;
     let env = fields.read("env", Entry::variables)?.unwrap_or_default();
     let mut program = Program { role: Role::Check, env, ..program };
     program.role = Role::Check;
     use_container(system, &mut program, &fields)?;
     Ok((check, Some(program)))
+}
+
+fn reject_vacuous(system: &System, check: &Check, source: Entry<'_>) -> Parsed<()> {
+    let dialect = check.database.and_then(|database| system.programs[database].dialect());
+    match vacuous::reason(check, dialect) {
+        Some(why) => Err(source.error(format!("the check {} cannot fail: {why}", check.name))),
+        None => Ok(()),
+    }
 }
 
 fn validate_combination(fields: &Fields<'_>) -> Parsed<()> {

@@ -10,7 +10,7 @@ use splitbrain_check::object::Object;
 
 use typed_index_collections::TiVec;
 
-use super::builtin::{Builtin, Sender, Stub, variable_values};
+use super::builtin::{Builtin, Request, Sender, Stub, variable_values};
 use super::container::Container;
 use super::context::Context;
 use super::login::Login;
@@ -445,13 +445,17 @@ impl Program {
         last.map_or("the original version".into(), |it| format!("version {}", it.name))
     }
 
+    /// Its request list, which is empty if it is any other kind of program.
+    pub fn requests(&self) -> &[Request] {
+        match &self.builtin {
+            Some(Builtin::Client(list)) => &list.requests,
+            _ => &[],
+        }
+    }
+
     /// The name and ID template of each named request in its request list.
     pub fn named_requests(&self) -> impl Iterator<Item = &(String, String)> {
-        let requests = match &self.builtin {
-            Some(Builtin::Client(list)) => &list.requests[..],
-            _ => &[],
-        };
-        requests.iter().filter_map(|it| it.operation.as_ref())
+        self.requests().iter().filter_map(|it| it.operation.as_ref())
     }
 
     /// The fixed placeholders of its request list, given its expanded command.

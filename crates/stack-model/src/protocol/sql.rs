@@ -4,6 +4,7 @@ mod builtins;
 mod classify;
 mod literals;
 mod mysql;
+mod outline;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -12,6 +13,7 @@ mod transaction;
 use classify::Syntax;
 pub(super) use classify::{Effect, Statement};
 use literals::{Piece, pieces};
+pub(crate) use outline::outline;
 use rows::literal;
 pub(super) use rows::{Column, Rows};
 pub(super) use transaction::Transaction;

@@ -344,6 +344,9 @@ pub struct Recipe {
     /// The `followed-by` checks that need a call for each row, even if rows have the same value.
     #[serde(default, skip_serializing_if = "is_default")]
     pub counted: BTreeSet<String>,
+    /// How long two passes through the request lists take, if that is longer than `time`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub list_time_ms: u64,
     /// In a fault-free control run, when the faults of the original run ended.
     #[serde(default)]
     pub control_ms: Option<u64>,
@@ -479,6 +482,11 @@ impl Recipe {
     /// Whether the run consists of episodes.
     pub fn is_long(&self) -> bool {
         self.faults.first().is_some_and(|it| it.episode > 0)
+    }
+
+    /// [`Self::list_time_ms`] in nanoseconds.
+    pub const fn list_time(&self) -> u64 {
+        self.list_time_ms.saturating_mul(MS)
     }
 
     /// The fault that carries out the deploy, if this run has one.

@@ -15,6 +15,7 @@ use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 
 use super::doze::Doze;
 use crate::record::WebhookId;
+use crate::record::lists::ListStep;
 
 pub trait Backend {
     fn now(&self) -> u64;
@@ -262,6 +263,13 @@ pub enum Event {
     Expected(ConnectionId),
     /// The response on this connection reports an error, despite its status.
     Rejected(ConnectionId),
+    /// A client has moved past this position of its request list, with this last connection.
+    ListStep {
+        host: HostId,
+        position: usize,
+        step: ListStep,
+        connection: Option<ConnectionId>,
+    },
     /// A request list got a status that it does not expect.
     Unexpected {
         host: HostId,

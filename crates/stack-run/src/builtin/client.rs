@@ -14,6 +14,7 @@ use splitbrain_stack_model::time::{MS, SECOND, duration};
 use super::generated;
 use crate::backend::{Backend, Event, Launch, Packet};
 use crate::record::Step;
+use crate::record::lists::ListStep;
 
 const RETRY_AFTER_MAX_SECONDS: u64 = 10;
 
@@ -162,6 +163,8 @@ impl<'a> Client<'a> {
             return;
         }
         self.check_status(connection, response.status);
+        let is_as_planned = is_success || request.expected.contains(&response.status);
+        self.report_step(Some(connection), self.step(response.status, is_as_planned));
         self.report(match (is_success, self.may_have_effect) {
             (true, _) => Step::Ok,
             (false, true) => Step::Info,
@@ -213,11 +216,13 @@ impl<'a> Client<'a> {
                 self.cookies.clear();
             }
             if self.done.contains(&self.position) {
+                self.report_step(None, ListStep::AlreadyDone);
                 continue;
             }
             if self.request().uses.iter().all(|it| !self.value(it).is_null()) {
                 return;
             }
+            self.report_step(None, ListStep::Skipped);
             self.capture(None);
         }
         self.deadline = None;
@@ -244,6 +249,20 @@ impl<'a> Client<'a> {
             let may_be_fault = self.disturbed_pass.is_some_and(|it| it + 1 >= self.pass);
             self.events.push_back(Event::Unexpected { host, message, may_be_fault });
         }
+    }
+
+    /// What became of the current request, given the status of its last attempt.
+    const fn step(&self, status: u16, is_as_planned: bool) -> ListStep {
+        match status {
+            0 => ListStep::Unanswered,
+            _ if is_as_planned && self.retries == 0 => ListStep::Succeeded,
+            _ => ListStep::Disturbed,
+        }
+    }
+
+    fn report_step(&mut self, connection: Option<ConnectionId>, step: ListStep) {
+        let (host, position) = (self.host, self.position);
+        self.events.push_back(Event::ListStep { host, position, step, connection });
     }
 
     fn report(&mut self, step: Step) {

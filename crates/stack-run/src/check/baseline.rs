@@ -7,15 +7,17 @@
 use std::collections::BTreeMap;
 
 use splitbrain_check::show::visible::plural;
+use splitbrain_core::evidence::Counts;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::protocol::{CallClass, Outcome};
 use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
-use splitbrain_stack_model::time::duration;
+use splitbrain_stack_model::time::{MS, duration};
 
 use super::series::{self, Attempt, LONG_WAIT, Series, Source};
 use super::{cause, deploy_coverage, rejections};
 use crate::record::cluster::Cluster;
+use crate::record::lists::ListProgress;
 use crate::record::{Call, Position, Record};
 
 /// If fewer than one in this many requests succeed, nothing was tested.
@@ -68,6 +70,9 @@ pub fn validate(system: &System, record: &Record) -> Validation {
     } else {
         warnings.extend(all.iter().filter_map(|it| some_errors(system, record, it)));
         warnings.truncate(WARNINGS_MAX);
+    }
+    if problems.is_empty() {
+        problems.extend(unfinished_list(system, record));
     }
     let idle = idle_clients(system, record);
     if !idle.problems.is_empty() {
@@ -171,10 +176,20 @@ fn too_few_successes(record: &Record, all: &[Series<'_>]) -> Option<Problem> {
             || all.iter().filter(|it| it.source == source && (!only_writes || is_write(it)));
         let total: usize = group().map(|it| it.attempts.len()).sum();
         let successes = group().flat_map(Series::successes).count();
+
+        // A rejection is often the correct result, as when the stock has run out.
+        let attempts = group().flat_map(|series| &series.attempts);
+        let ended = Vec::from_iter(attempts.filter(|attempt| attempt.end.is_some()));
+        let served = Counts {
+            sent: ended.len() as u64,
+            succeeded: ended.iter().filter(|attempt| attempt.is_served()).count() as u64,
+            unsupported: 0,
+        };
+
         let is_enough = if only_writes {
             successes > 0 || total < FAILURES_MIN
         } else {
-            successes * SUCCESS_ONE_IN >= total
+            successes * SUCCESS_ONE_IN >= total && !served.is_too_few(1)
         };
         let worst = group()
             .max_by_key(|it| it.attempts.len() - it.successes().count())
@@ -207,6 +222,19 @@ fn some_errors(system: &System, record: &Record, series: &Series<'_>) -> Option<
 
 fn got(record: &Record, attempt: &Attempt) -> String {
     attempt.call_in(record).map(|it| format!(": it got {}", it.result_text())).unwrap_or_default()
+}
+
+/// Describes a request list that the run gave up on.
+fn unfinished_list(system: &System, record: &Record) -> Option<String> {
+    let is_unfinished = |list: &ListProgress| list.is_stalled() && list.passes() == 0;
+    let (host, list) = record.lists.iter().find(|(_, list)| is_unfinished(list))?;
+    Some(format!(
+        "with no faults injected, {} stopped at request {} of {}, because its last requests got no \
+         response. If they are slow, raise their `timeout`",
+        system.name(*host),
+        list.steps(),
+        list.length(),
+    ))
 }
 
 /// Reports the clients that never sent a request.
@@ -253,6 +281,7 @@ pub fn expect(system: &System, record: &Record, recipe: &mut Recipe) {
     for (name, writes) in rejections::dependencies(system, record) {
         recipe.expected.entry(name).and_modify(|expected| expected.depends_on = Some(writes));
     }
+    recipe.list_time_ms = recipe.list_time_ms.max(record.list_time.div_ceil(MS));
     recipe.checked = deploy_coverage::checked(system, record);
     recipe.counted.clone_from(&record.counted_checks);
     let writers = deploy_coverage::writers(system, record, Position::default());
@@ -329,7 +358,8 @@ mod tests {
             ("200*3 500*3", "only a warning"),
             ("200 500*2", "only a warning"),
             ("500*5 200*2", "only a warning"),
-            ("200 503*8 200", "only a warning"),
+            ("200*2 503*6 200*2", "only a warning"),
+            ("200 503*8 200", "2 of 10 requests succeeded"),
             ("200*9 500*8", "failed the last 8 times"),
             ("200*9 500*7", "only a warning"),
             ("200 409*10", "1 of 11 requests succeeded"),

@@ -306,7 +306,8 @@ impl Recovery<'_> {
             |it: &&Series<'_>| self.recipe.expected.get(&it.name).is_some_and(|it| it.is_steady);
         let mut steady = Vec::from_iter(requests.filter(is_steady));
         steady.retain(|it| !self.recipe.long_polls.contains(&it.name));
-        let is_recent = |it: &Attempt| self.is_recent(it, LOAD_WINDOW);
+        let window = LOAD_WINDOW.max(self.recipe.list_time());
+        let is_recent = |it: &Attempt| self.is_recent(it, window);
         !steady.is_empty()
             && steady.iter().all(|it| it.successes().next_back().is_some_and(is_recent))
     }
@@ -391,7 +392,7 @@ impl Recovery<'_> {
         let is_alive = series.source == Source::Service
             || last.call.map_or(self.has_clients, self.is_caller_alive);
         let backoff = if expected.is_steady { self.system.recovery / 2 } else { 0 };
-        is_alive && self.is_recent(last, backoff.max(GRACE))
+        is_alive && self.is_recent(last, backoff.max(GRACE).max(self.recipe.list_time()))
     }
 
     fn is_recent(&self, attempt: &Attempt, age: u64) -> bool {

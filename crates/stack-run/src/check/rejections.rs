@@ -6,16 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_stack_model::config::{Builtin, System};
+use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::Recipe;
 
 use crate::record::footprint::{Footprint, is_write};
 use crate::record::{Call, Record};
-
-/// A failed request can leave data behind that affects the next pass through a list.
-const PASSES: usize = 3;
 
 /// The calls that the services made for one kind of request.
 #[derive(Default)]
@@ -25,9 +22,16 @@ struct Work<'r> {
     ids: BTreeSet<&'r str>,
     is_write: bool,
     is_rejection: bool,
+    /// Whether it is rejected with 401 or 403.
+    is_denial: bool,
+    is_rate_limit: bool,
 }
 
 impl Work<'_> {
+    fn may_write(&self) -> bool {
+        self.is_write || self.calls.iter().any(|call| call.class > CallClass::Read)
+    }
+
     /// Whether the outcome of `reader` may depend on this work.
     fn affects(&self, system: &System, reader: &Self) -> bool {
         // A stub stores nothing that a later request could read.
@@ -50,7 +54,6 @@ impl Work<'_> {
 }
 
 /// For each expected rejection in a fault-free run, the names of the requests that may affect it.
-/// A rejection is left out if its calls don't show that.
 pub(super) fn dependencies(system: &System, record: &Record) -> BTreeMap<String, BTreeSet<String>> {
     let is_rejection = |call: &Call| call.has_succeeded() && call.code().starts_with('4');
     if !record.calls.iter().any(is_rejection) {
@@ -67,6 +70,8 @@ pub(super) fn dependencies(system: &System, record: &Record) -> BTreeMap<String,
             work.ids.extend(words.filter(|word| word.contains(char::is_numeric)));
             work.is_write |= is_write(call);
             work.is_rejection |= is_rejection(call);
+            work.is_denial |= matches!(call.code(), "401" | "403");
+            work.is_rate_limit |= call.code() == "429";
         } else if is_work && root.is_client_request(system) {
             requests.entry(root.kind.name(system)).or_default().calls.push(call);
         } else if is_work && system.program(call.from).is_service() {
@@ -77,34 +82,57 @@ pub(super) fn dependencies(system: &System, record: &Record) -> BTreeMap<String,
     let mut all = BTreeMap::new();
     for (name, rejection) in requests.iter().filter(|(_, work)| work.is_rejection) {
         let is_opaque = rejection.calls.iter().any(|call| call.class == CallClass::Opaque);
-        if rejection.calls.is_empty() || is_opaque || background.affects(system, rejection) {
-            continue;
-        }
-        let writers = requests.iter().filter(|(_, work)| work.affects(system, rejection));
-        all.insert(name.clone(), writers.map(|(name, _)| name.clone()).collect());
+        let is_hidden =
+            rejection.calls.is_empty() || is_opaque || background.affects(system, rejection);
+
+        // Even a GET can end a session that is kept in a cookie or in memory.
+        let depends_on_session = rejection.is_denial && rejection.calls.is_empty();
+
+        let writers = requests.iter().filter(|(_, work)| {
+            depends_on_session || is_hidden && work.may_write() || work.affects(system, rejection)
+        });
+        let mut names = BTreeSet::from_iter(writers.map(|(name, _)| name.clone()));
+
+        // A rate limit counts the requests of its own kind, even if they only read.
+        names.extend(rejection.is_rate_limit.then(|| name.clone()));
+        all.insert(name.clone(), names);
     }
     all
 }
 
-/// Whether the last of a client's `requests` was accepted, although every write that its rejection
-/// depends on has recently succeeded.
+/// Whether a client's current `request` was accepted, although none of the requests that its
+/// rejection depends on has recently failed.
 pub(crate) fn is_wrongly_accepted(
     system: &System,
     recipe: &Recipe,
     record: &Record,
-    requests: &[CallId],
+    request: Option<CallId>,
 ) -> bool {
-    let Some(last) = requests.last().map(|id| &record.calls[*id]) else { return false };
-    let Some(Builtin::Client(list)) = &system.program(last.from).builtin else { return false };
-    let expected = recipe.expected.get(&last.kind.name(system));
+    let Some(request) = request.map(|id| &record.calls[id]) else { return false };
+    let Some(list) = record.lists.get(&request.from) else { return false };
+    let expected = recipe.expected.get(&request.kind.name(system));
     let Some(dependencies) = expected.and_then(|it| it.depends_on.as_ref()) else { return false };
-    let recent = requests.iter().rev().take(PASSES * list.requests.len());
-    let recent = Vec::from_iter(recent.map(|id| &record.calls[*id]));
-    let has_succeeded = |name: &String| {
-        let attempts = Vec::from_iter(recent.iter().filter(|call| call.kind.name(system) == *name));
-        let is_repeated = recipe.expected.get(name).is_some_and(|it| it.is_steady);
-        let was_skipped = is_repeated && attempts.len() < PASSES;
-        !was_skipped && attempts.iter().all(|call| call.has_succeeded())
+
+    let requests = system.program(request.from).requests();
+    let is_dependency = |position: usize, call: Option<CallId>| match call {
+        Some(call) => dependencies.contains(&record.calls[call].kind.name(system)),
+        // It has not got through in this run, so only its method is known.
+        None => {
+            let method = &requests[position].method;
+            dependencies.iter().any(|name| name.contains(&format!(": {method} ")))
+        }
     };
-    last.code().starts_with('2') && dependencies.iter().all(has_succeeded)
+
+    // Its own failed attempts are no excuse, unless they gave a rate limit time to expire.
+    let is_rate_limit = requests[list.position()].expected.contains(&429);
+    let is_explained = list
+        .recently_disturbed()
+        .any(|(position, call)| position != list.position() && is_dependency(position, call))
+        || is_rate_limit && was_retried(record, request);
+    request.code().starts_with('2') && !is_explained
+}
+
+fn was_retried(record: &Record, request: &Call) -> bool {
+    let mut own = record.calls.iter().rev().filter(|call| call.from == request.from);
+    own.nth(1).is_some_and(|previous| !previous.is_served())
 }

@@ -137,6 +137,10 @@ impl Request {
         self.has_failed_without_faults && !self.is_served
     }
 
+    pub fn is_always_rejected(&self) -> bool {
+        self.is_served && self.successes.is_empty()
+    }
+
     pub fn is_redirected(&self) -> bool {
         self.succeeds_only_with(&["301", "302", "303", "307", "308"])
     }

@@ -1,15 +1,17 @@
-//! Finds checks that cannot fail, and servers that no program uses.
+//! Finds checks that the runs gave nothing to find, and servers that no program uses.
 
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
 use litemap::LiteMap;
-use regex_lite::Regex;
+use splitbrain_check::show::visible::shown;
+use splitbrain_core::End;
+use splitbrain_core::evidence::Counts;
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::config::{Check, Role, Rule, System};
+use splitbrain_stack_model::config::{Check, Model, Role, Rule, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::protocol::{CallClass, Effect, Resource};
 
+use super::once::checks_of;
 use crate::record::{Call, Record};
 
 const WORDS_MAX: usize = 100_000;
@@ -28,7 +30,8 @@ pub struct Usage {
     has_unknown_writes: bool,
     /// What the host of each check read, and from where.
     checked: LiteMap<HostId, BTreeSet<(ProgramId, Resource)>>,
-    functions: BTreeSet<String>,
+    /// How the clients' operations have ended, by their function.
+    functions: LiteMap<String, Counts>,
 }
 
 impl Usage {
@@ -49,7 +52,11 @@ impl Usage {
                 self.add_write(call);
             }
         }
-        self.functions.extend(record.operations.iter().map(|it| it.invocation.f.clone()));
+        for operation in &record.operations {
+            let counts = self.functions.entry(operation.invocation.f.clone()).or_default();
+            counts.sent += 1;
+            counts.succeeded += u64::from(operation.end() == End::Ok);
+        }
     }
 
     fn add_write(&mut self, call: &Call) {
@@ -82,34 +89,35 @@ impl Usage {
         unused.collect()
     }
 
-    /// A warning for each check that probably cannot fail.
+    /// A warning for each check that probably cannot fail. It may also watch a table that only a
+    /// bug would write to.
     pub fn warnings(&self, system: &System) -> Vec<String> {
-        let warning = |it: &Check| Some(format!("the check {} {}", it.name, self.weakness(it)?));
-        system.checks.iter().filter_map(warning).collect()
+        let checks = system.checks.iter().filter(|check| matches!(check.rule, Rule::Passes));
+        let warning = |check: &Check| {
+            let reason = self.unwritten(check)?;
+            Some(format!("the check {} probably cannot fail: {reason}", check.name))
+        };
+        checks.filter_map(warning).collect()
     }
 
-    fn weakness(&self, check: &Check) -> Option<String> {
-        let reason = match &check.rule {
-            Rule::Passes => {
-                always_passes(&check.source, check.is_query).or_else(|| self.unwritten(check))?
-            }
-            Rule::Model(model) => {
-                let mut used = Vec::from_iter(self.functions.iter().map(String::as_str));
-                used.retain(|f| {
-                    model.functions.is_empty() || model.functions.iter().any(|it| it == f)
-                });
-                matches!(used[..], ["read" | "write" | "add" | "enqueue"])
-                    .then_some("the check needs both reads and writes from the clients")?
-            }
-            Rule::FollowedBy(_) => return None,
-            Rule::Once { may_repeat, .. } => {
-                let source = check.source.to_lowercase();
-                let is_set = ["select distinct ", "sort -u"].iter().any(|it| source.contains(it));
-                let text = "cannot detect duplicates, because it deduplicates its results";
-                return (is_set && !may_repeat).then(|| text.into());
-            }
+    /// Says which operations a model lacks, if all runs together gave it too little to check.
+    pub fn model_gap(&self, system: &System, model: &Model) -> Option<String> {
+        let is_checked = |function: &str| match &model.functions[..] {
+            [] => checks_of(system, function) == 0,
+            listed => listed.iter().any(|name| name == function),
         };
-        Some(format!("probably cannot fail: {reason}"))
+        let functions = Vec::from_iter(self.functions.iter().filter(|(name, _)| is_checked(name)));
+
+        // A `fail` may be a regular result, such as a failed comparison, so any rate will do.
+        if let Some((name, counts)) = functions.iter().find(|(_, counts)| counts.succeeded == 0) {
+            return Some(counts.describe(&format!("{} operation", shown(name, 40))));
+        }
+        match functions[..] {
+            [(name, _)] if ["read", "write", "add", "enqueue"].contains(&name.as_str()) => {
+                Some("it needs both reads and writes from the clients".into())
+            }
+            _ => None,
+        }
     }
 
     fn reads(&self, check: &Check) -> impl Iterator<Item = &(ProgramId, Resource)> {
@@ -146,61 +154,23 @@ fn words(text: &str) -> impl Iterator<Item = String> {
     words.filter(move |it| it.starts_with(char::is_alphabetic) && !is_id(it)).map(str::to_lowercase)
 }
 
-/// Why a query never returns a row, or a command always exits with 0.
-fn always_passes(source: &str, is_query: bool) -> Option<&'static str> {
-    static PATTERNS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
-        [
-            r"(?i)\b(limit 0|(where|and) (false|1 ?= ?0|0 ?= ?1)|\w+ ?(=|<>|!=) ?null)\s*;?$",
-            r#"'[^']*'|"[^"]*""#,
-            r"\bexit [^0]|\bset -\w*e|pipefail|\bcurl\b.* (-\w*f|--fail)[^|]*$",
-            r"(^|[;|\n])\s*(true|:|exit 0|(echo|printf|cat|tee|head|tail|wc|sort)\b[^;&|\n]*)$",
-            r"^(psql|mysql|mariadb|sqlite3|redis-cli|curl) [^;&|\n]*$",
-        ]
-        .map(|it| Regex::new(it).expect("the patterns are valid"))
-    });
-    let [no_rows, quoted, can_fail, ends_well, only_prints] = &*PATTERNS;
-    if is_query {
-        return no_rows.is_match(source.trim()).then_some("its condition is never true");
-    }
-    match &*quoted.replace_all(source.trim(), "x") {
-        command if can_fail.is_match(command) => None,
-        command if ends_well.is_match(command) => Some("its last command always exits with 0"),
-        command => only_prints
-            .is_match(command)
-            .then_some("it prints a result, but only its exit code counts"),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::check::fixture::{record, system};
 
     #[test]
-    fn commands_that_ignore_their_result_are_recognized() {
-        for command in [
-            "true",
-            "./check || true",
-            "./check | tee log",
-            "x; echo 'a;b'",
-            "x || echo bad",
-            "curl {app}",
-            "psql {db} -c 'select 1;'",
-        ] {
-            assert!(always_passes(command, false).is_some(), "{command}");
-        }
-        for command in [
-            "./check",
-            "./check && echo ok",
-            "curl -sf {app}",
-            "curl {app} | grep 7",
-            "x || exit 1; echo ok",
-            "cat a | diff - b",
-        ] {
-            assert_eq!(always_passes(command, false), None, "{command}");
-        }
-        assert!(always_passes("select * from t where a = NULL", true).is_some());
-        assert_eq!(always_passes("select * from t where a is null", true), None);
+    fn a_model_needs_a_success_of_each_function() {
+        let system = system("checks.register.model = 'register'");
+        let Rule::Model(model) = &system.checks.raw[0].rule else { panic!("it has a model") };
+        let gap = |functions: &[(&str, u64)]| {
+            let counts = |succeeded| Counts { sent: 9, succeeded, unsupported: 0 };
+            let functions = functions.iter().map(|(name, ok)| (name.to_string(), counts(*ok)));
+            Usage { functions: functions.collect(), ..Usage::default() }.model_gap(&system, model)
+        };
+        assert_eq!(gap(&[("read", 9), ("write", 9), ("cas", 1)]), None);
+        assert!(gap(&[("read", 9), ("write", 9), ("cas", 0)]).unwrap().contains("9 cas"));
+        assert!(gap(&[("write", 9)]).unwrap().contains("both reads and writes"));
     }
 
     #[test]

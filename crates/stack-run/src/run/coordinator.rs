@@ -187,6 +187,11 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// The period in which faults start. It is `time`, unless the request lists need longer.
+    pub(super) fn time(&self) -> u64 {
+        self.system.time.max(self.recipe.list_time())
+    }
+
     pub(super) fn advance(&mut self, time: u64) -> Result<(), Halt> {
         self.until(time, |_| false).map(drop)
     }
@@ -329,10 +334,10 @@ impl<'a> Run<'a> {
             },
             WorldEvent::Webhook(id, request) => self.webhooks.add(world, id, request),
             WorldEvent::Unexpected { host, message, may_be_fault } => {
-                let requests = world.calls.made_by(host);
+                let request = world.calls.made_by(host).last().copied();
                 let is_excused = may_be_fault
                     && faults.any_fired
-                    && !is_wrongly_accepted(self.system, self.recipe, &world.record, requests);
+                    && !is_wrongly_accepted(self.system, self.recipe, &world.record, request);
                 if !is_excused && !self.checks.is_muted(None, CHECK) {
                     world.halt(Failure::new(CHECK, message).at(host));
                 }

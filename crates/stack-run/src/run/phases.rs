@@ -5,6 +5,7 @@ mod cluster;
 mod episodes;
 mod final_checks;
 pub(super) mod interactive;
+mod lists;
 pub(super) mod live;
 pub(super) mod pause;
 mod probe;

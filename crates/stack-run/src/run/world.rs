@@ -6,6 +6,7 @@ mod commits;
 mod files;
 mod hosts;
 mod launch;
+mod lists;
 mod network;
 mod observed;
 mod origins;
@@ -262,6 +263,9 @@ impl<'a> World<'a> {
             Event::Hook(event) => self.on_hook_event(event),
             Event::Expected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Success),
             Event::Rejected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Rejected),
+            Event::ListStep { host, position, step, connection } => {
+                self.on_list_step(host, position, step, connection);
+            }
             Event::Unexpected { host, message, may_be_fault } => {
                 return Some(WorldEvent::Unexpected { host, message, may_be_fault });
             }

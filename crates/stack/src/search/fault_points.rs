@@ -18,6 +18,8 @@ use crate::options::Options;
 
 /// The maximum number of call kinds that faults target.
 pub(super) const KINDS_MAX: usize = 100;
+/// Each request in a long list raises that limit by this much.
+const KINDS_PER_REQUEST: usize = 10;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum At {
@@ -83,7 +85,9 @@ fn ranked_calls<'r>(
     let counted = examples.into_values().filter_map(|call| Some((call, *counts.get(&call.kind)?)));
     let mut counted = Vec::from_iter(counted.filter(|it| system.role(it.0.from) != Role::Check));
     counted.shared_sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
-    let rest = counted.split_off(counted.len().min(KINDS_MAX));
+    let requests: usize = system.programs.iter().map(|program| program.requests().len()).sum();
+    let for_lists = if record.list_time > 0 { KINDS_PER_REQUEST * requests } else { 0 };
+    let rest = counted.split_off(counted.len().min(KINDS_MAX + for_lists));
     let (control, skipped): (Vec<_>, _) =
         rest.into_iter().partition(|it| it.0.class == CallClass::Control);
     counted.extend(control);
@@ -92,12 +96,12 @@ fn ranked_calls<'r>(
 
 /// Describes the kinds of calls that no fault targets because there are too many.
 pub(crate) fn untargeted_calls(system: &System, baseline: &RunResult) -> Option<String> {
-    let [_, skipped] = ranked_calls(system, baseline);
+    let [targeted, skipped] = ranked_calls(system, baseline);
     let (example, count) = (skipped.first()?.0.kind.name(system), skipped.len());
     Some(format!(
         "faults at {count} of {} kinds of calls, such as {example}. To cover them, divide your \
          requests among several files",
-        count + KINDS_MAX
+        count + targeted.len()
     ))
 }
 
@@ -153,7 +157,16 @@ impl Catalog<'_> {
         }
         points.extend(self.failovers().into_iter().chain(self.region_outages()));
         self.prioritize_early_acks(&mut points, &steps[1]);
+        self.spread_over_lists(&mut points, &baseline.record);
         points
+    }
+
+    /// Lets the faults that start at any time also start near the end of a long request list.
+    fn spread_over_lists(self, points: &mut [FaultPoint], baseline: &Record) {
+        let any_time = Trigger::AtMs(self.system.time / MS);
+        for point in points.iter_mut().filter(|point| point.fault.trigger == any_time) {
+            point.fault.trigger = Trigger::AtMs(self.system.time.max(baseline.list_time) / MS);
+        }
     }
 
     /// A consumer that makes more calls after acknowledging a message may lose work if it crashes

@@ -35,6 +35,8 @@ const CLUSTER_WEIGHT: usize = 12;
 /// It skips the last runs of that cycle if the earlier ones made this many calls.
 const CALLS_ENOUGH: usize = 30_000;
 const OPTIONAL_RUNS: u64 = 2;
+/// A cycle of runs tries about this many points of each common class.
+const POINTS_PER_CYCLE: usize = 100;
 /// The default number of runs with `--faults deploy`, including the fault-free one.
 const DEPLOY_RUNS: u64 = 4;
 /// The seeds of a cycle in which a failover starts with a long stall.
@@ -136,6 +138,7 @@ impl<'a> Sweep<'a> {
         }
         sweep.list_points();
         sweep.cover_reused(0);
+        sweep.make_room_for_lists();
         sweep
     }
 
@@ -233,6 +236,16 @@ impl<'a> Sweep<'a> {
 
     const fn may_end_early(&self) -> bool {
         self.catalog.options.budget.is_default && self.episodes_max > 0
+    }
+
+    /// Raises the default test's last seed, so that it can reach the end of a long request list.
+    fn make_room_for_lists(&mut self) {
+        let is_reused = self.reuse.known.default_end.is_some();
+        let is_long = self.template.list_time_ms > 0 && !self.catalog.options.only_deploys();
+        if is_long && self.may_end_early() && !is_reused {
+            let cycles = self.points.len().div_ceil(POINTS_PER_CYCLE);
+            self.seeds.end = self.seeds.end.max((cycles * CYCLE.len()) as u64);
+        }
     }
 
     const fn default_end(&self) -> u64 {
@@ -371,6 +384,26 @@ impl<'a> Sweep<'a> {
             && self.seeds.start >= self.default_end()
             && self.fired >= FAULTS_MIN
             && self.catalog.system.extra_faults.iter().all(is_tried)
+            && self.has_reached_end_of_lists()
+    }
+
+    /// A long list has more calls than one cycle of runs can sample. Each must get some fault, and
+    /// each write must get all of the likely ones.
+    fn has_reached_end_of_lists(&self) -> bool {
+        if self.template.list_time_ms == 0 {
+            return true;
+        }
+
+        let is_tried = |id: &PointId| self.tried.contains(id) || self.covered.contains(id);
+        let tried_calls =
+            set_of(self.points.keys().filter(is_tried).map(|id| self.points[id].fault.call()));
+        let is_owed = |point: &FaultPoint| match point.class {
+            Class::Likely => !point.is_kill,
+            Class::Other => !tried_calls.contains(&point.fault.call()),
+            _ => false,
+        };
+        let mut points = self.points.iter_enumerated().filter(|(_, point)| point.recurs);
+        points.all(|(id, point)| is_tried(&id) || !is_owed(point))
     }
 
     fn fill_queue(&mut self) {

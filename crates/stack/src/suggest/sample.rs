@@ -54,7 +54,8 @@ impl Sample {
     /// Extends this fault-free run to about twice as many requests as another run has.
     pub(super) fn control(&self, system: &System, other: &Self) -> Recipe {
         let factor = (2 * other.requests).div_ceil(self.requests.max(1)).clamp(2, 30);
-        let control_ms = Some(system.time / MS * factor);
+        let time = system.time.max(other.recipe.list_time());
+        let control_ms = Some(time / MS * factor);
         Recipe { seed: other.recipe.seed, control_ms, ..self.recipe.clone() }
     }
 }

@@ -395,13 +395,6 @@ impl<'a> Bench<'a> {
         }
         // The user may have edited the file during the recording.
         let mut text = edit::without_client(&read_config(&system.file)?, client);
-        if 2 * replay.duration > system.time {
-            let seconds = (2 * replay.duration).div_ceil(SECOND);
-            match edit::with_time(&text, seconds) {
-                Some(longer) => text = longer,
-                None => draft.notes.push(format!("Set time = \"{seconds}s\" under [test].")),
-            }
-        }
         text += &draft.to_toml(client);
         if config::read_limited(&system.file)?.contains("\r\n") {
             text = text.replace('\n', "\r\n");

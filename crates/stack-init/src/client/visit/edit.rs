@@ -37,24 +37,6 @@ pub(super) fn without_client(text: &str, client: &str) -> String {
     (kept + &comments).trim_end().to_owned() + "\n"
 }
 
-/// Sets `time` under `[test]`. Returns `None` if that table is written in an unusual way.
-pub(super) fn with_time(text: &str, seconds: u64) -> Option<String> {
-    let (file, time) = (DeTable::parse(text).ok()?, format!("\"{seconds}s\""));
-    let line = format!("\ntime = {time} # long enough for two passes through the request list");
-    let Some(test) = file.get_ref().get("test") else {
-        return Some(format!("{text}\n[test]{line}\n"));
-    };
-    let (range, new) = match test.get_ref().get("time") {
-        Some(old) => (old.span(), time),
-        None => {
-            let rest = Some(&text[test.span().start..]).filter(|it| it.starts_with('['))?;
-            let end = test.span().start + rest.find('\n')?;
-            (end..end, line)
-        }
-    };
-    Some([&text[..range.start], &new, &text[range.end..]].concat())
-}
-
 fn collect_spans(value: &toml::Spanned<DeValue<'_>>, spans: &mut Vec<Range<usize>>) {
     spans.push(value.span());
     match value.get_ref() {

@@ -20,8 +20,7 @@ use crate::project::regex;
 #[derive(Default)]
 pub(super) struct Replay {
     pub(super) difference: Option<Difference>,
-    /// The time that one pass takes, and the longest time that each request took.
-    pub(super) duration: u64,
+    /// The longest time that each request took.
     pub(super) latencies: Vec<u64>,
     /// The positions of the requests whose responses never end.
     pub(super) streams: BTreeSet<usize>,
@@ -69,26 +68,21 @@ impl Replayer<'_> {
         let mut replay = Replay { latencies: vec![0; requests.len()], ..Replay::default() };
         self.values.extend(live.placeholders(self.client));
         for pass in 1..=2 {
-            let mut duration = 0;
             if self.list.starts_new_sessions {
                 self.cookies.clear();
             }
             for (index, request) in
                 requests.iter().enumerate().filter(|it| pass == 1 || !it.1.is_once)
             {
-                let previous = live.now();
                 live.wait_for_turn()?;
                 let sent = live.now();
                 let Sent { reply, missing, has_ended } = self.send(live, request, pass)?;
-                let mut latency = live.now() - sent;
+                let latency = live.now() - sent;
                 if has_ended {
                     replay.latencies[index] = replay.latencies[index].max(latency);
                 } else {
                     replay.streams.insert(index);
-                    latency = request.timeout;
                 }
-                duration += sent - previous + latency;
-                replay.duration = replay.duration.max(duration);
                 replay.tables.extend(data_tables(&reply.tables).into_iter().cloned());
                 let missing = missing.map(|it| (format!("a value for {{{it}}}"), "none".into()));
                 let difference = compare(request, self.recorded.get(index), &reply, pass);

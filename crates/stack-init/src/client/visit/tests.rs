@@ -321,11 +321,6 @@ fn edits_keep_the_rest_of_the_file() {
     assert_eq!(edit::without_client("[clients]\nv = 'a'\nw = 'b'", "v"), "[clients]\nw = 'b'\n");
     let inline = "clients = { v = 'a', w = 'b' }\n";
     assert_eq!(edit::without_client(inline, "v"), inline);
-    let text = edit::with_time(&edit::with_time(rest, 3).unwrap(), 4).unwrap();
-    assert!(
-        text.contains("# too\ntime = \"4s\" #") && text.ends_with("\nsettle = '1s'\n"),
-        "{text}"
-    );
 }
 
 #[test]

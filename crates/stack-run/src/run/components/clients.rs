@@ -96,7 +96,10 @@ impl<'a> Clients<'a> {
     pub(crate) fn start(&self, world: &mut World<'_>) {
         let system = world.system;
         let clients = system.hosts_in(Role::Client);
-        clients.filter(|it| self.may_send(system, *it)).for_each(|host| world.start(host));
+        for host in clients.filter(|host| self.may_send(system, *host)) {
+            world.follow_list(host);
+            world.start(host);
+        }
     }
 
     /// From now on, each client is stopped when it sends its next request.

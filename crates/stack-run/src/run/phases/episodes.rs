@@ -179,11 +179,14 @@ fn inject_in_order(run: &mut Run<'_>, episode: Episode) -> Result<(), Halt> {
 fn wait_for_call(run: &mut Run<'_>, needs_requests: bool) -> Result<bool, Halt> {
     let count = run.faults.schedule().fired_count();
     if needs_requests {
-        run.set_pace(run.system.time / 8, WAITING_GAP);
+        // The call may only come at the end of a long list.
+        let full_pace = run.recipe.list_time().max(run.system.time / 8);
+        run.set_pace(full_pace, WAITING_GAP);
     } else {
         run.set_pace(2 * TICK, FAULT_GAP);
     }
-    run.poll(2 * run.system.time, |run| run.faults.schedule().fired_count() > count)
+    let time = if needs_requests { run.time() } else { run.system.time };
+    run.poll(2 * time, |run| run.faults.schedule().fired_count() > count)
 }
 
 /// Waits until no fault is active, and then starts the programs that crashed in the meantime.

@@ -6,6 +6,7 @@ use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
+use super::lists::repeat_long_lists;
 use crate::check::recovery::{Assessment, Recovery};
 use crate::check::{Failure, NO_PROGRESS};
 use crate::record::Position;
@@ -17,6 +18,8 @@ const POLL_INTERVAL: u64 = 300 * MS;
 /// Background work often waits for a lock or a backoff, so it gets a multiple of `recovery`.
 const PATIENCE_FACTOR: u64 = 3;
 const QUICK_PATIENCE: u64 = 5 * SECOND;
+/// A request in a long list needs several passes to fail often enough for a finding.
+const LIST_PATIENCE: u64 = 2;
 
 /// While recovery drags on, the clients slow down to one round of requests in this time.
 const GAP: u64 = 400 * MS;
@@ -52,7 +55,9 @@ pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>
         return Ok(None);
     }
     let (ready, mut should_wait) = (run.world.record.now, run.world.has_clients());
-    run.set_pace(if run.recipe.is_long() { SECOND } else { QUICK_PATIENCE }, gap);
+    let full_pace = if run.recipe.is_long() { SECOND } else { QUICK_PATIENCE };
+    run.set_pace(full_pace + LIST_PATIENCE * run.recipe.list_time(), gap);
+    repeat_long_lists(run)?;
     loop {
         if should_wait {
             // Each assessment reads the whole record, so they become less frequent.
@@ -113,6 +118,7 @@ fn assess(run: &mut Run<'_>, scope: Scope, ready: u64) -> Assessment {
     let is_quick = run.environment.mode.is_quick && !has_more;
     let (limit, backoff) =
         if is_quick { (QUICK_PATIENCE, 0) } else { (u64::MAX, backoff.min(BACKOFF_MAX)) };
+    let backoff = backoff + LIST_PATIENCE * recipe.list_time();
     let patience = system.recovery.saturating_mul(PATIENCE_FACTOR).min(limit);
     let has_clients = run.world.has_clients();
     Recovery {

@@ -214,7 +214,7 @@ fn await_calls(
 ) -> Result<(), Halt> {
     let suites = run.world.clients().filter(|it| run.system.program(*it).repeats);
     let suites = Vec::from_iter(suites.map(|it| (it, run.world.hosts[it].boots)));
-    let briefly = SOAK_EXTRA.max(2 * run.system.time);
+    let briefly = SOAK_EXTRA.max(2 * run.time());
     loop {
         let waited = run.world.now() - start;
         let is_mid_suite =
@@ -224,7 +224,7 @@ fn await_calls(
         let is_awaited = |it: &Missing<'_>| {
             // The shrinker leaves out clients, whose requests will never come.
             let limit = if it.is_required && run.recipe.request_limits.is_empty() {
-                run.system.recovery
+                run.system.recovery.max(run.recipe.list_time())
             } else {
                 briefly
             };

@@ -3,6 +3,7 @@
 use splitbrain_stack_model::recipe::fault::Trigger;
 use splitbrain_stack_model::time::{MS, SECOND};
 
+use super::lists::finish_lists;
 use super::rollout::deploy;
 use super::workload::run_first_repetitions;
 use crate::run::coordinator::{POLL_INTERVAL, Phase, Run};
@@ -11,7 +12,7 @@ use crate::run::result::Halt;
 pub(super) fn inject_faults(run: &mut Run<'_>) -> Result<(), Halt> {
     let control = run.recipe.control_ms.unwrap_or(0).saturating_mul(MS);
     let mut end =
-        (run.world.now() + run.system.time).max(run.world.record.begin.saturating_add(control));
+        (run.world.now() + run.time()).max(run.world.record.begin.saturating_add(control));
     if let Some(requests) = run.recipe.control_requests {
         return run_control(run, end, requests);
     }
@@ -39,9 +40,10 @@ pub(super) fn inject_faults(run: &mut Run<'_>) -> Result<(), Halt> {
         let has_more = run.faults.schedule().fired_count() < run.recipe.faults.len();
         let waits = has_more && run.world.has_clients();
         let is_over = run.recipe.ends_with_clients && !run.world.has_clients();
-        if is_over || run.world.now() > end + if waits { 2 * run.system.time } else { 0 } {
+        if is_over || run.world.now() > end + if waits { 2 * run.time() } else { 0 } {
             if run.recipe.faults.is_empty() {
                 run_first_repetitions(run)?;
+                finish_lists(run)?;
             }
             run.phase = Phase::Recovery;
         }

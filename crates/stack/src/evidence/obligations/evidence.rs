@@ -25,6 +25,8 @@ pub(crate) struct Evidence {
     operations: BTreeMap<(ProgramId, String), BTreeSet<CallKind>>,
     /// Whether each webhook that was sent has ever been accepted.
     webhooks: BTreeMap<WebhookId, bool>,
+    /// The positions in each request list that have been sent.
+    sent: BTreeSet<(ProgramId, usize)>,
     pub(crate) requests: Requests,
 }
 
@@ -105,6 +107,9 @@ impl Evidence {
                 self.met.insert(client);
             }
         }
+        for (host, list) in record.lists.iter() {
+            self.sent.extend(list.sent().map(|position| (system.hosts[*host].program, position)));
+        }
         for operation in record.operations.iter().filter(|it| it.end() == End::Ok) {
             let key = (system.hosts[operation.host].program, operation.invocation.f.clone());
             let kind = operation.calls.last().map(|it| record.calls[*it].kind.clone());
@@ -154,6 +159,8 @@ impl Evidence {
                 && (client.repeats || !request.is_repeated);
             let problem = if request.always_fails() && !may_expect_error {
                 "always failed, even without faults"
+            } else if client.builtin.is_some() && request.is_write && request.is_always_rejected() {
+                "was always rejected. If that is intended, set `expect` on it"
             } else if is_counted || !request.is_redirected() || !request.is_repeated {
                 continue;
             } else if named.is_some() && request.is_sent_to_login() {
@@ -167,6 +174,22 @@ impl Evidence {
             };
             let reason = format!("{} ({}) {problem}", kind.signature, request.results());
             obligations.doubt(Subject::Program(kind.from), reason);
+        }
+    }
+
+    /// After the last run, doubts the request lists that have always skipped a request.
+    pub(crate) fn settle_lists(&self, system: &System, obligations: &mut Obligations) {
+        for (id, client) in system.programs.iter_enumerated() {
+            let mut requests = client.requests().iter().enumerate();
+            let unsent = requests.find(|(position, _)| !self.sent.contains(&(id, *position)));
+            let Some((_, request)) = unsent else { continue };
+
+            let mut reason = format!(
+                "{} never sent {} {}, because it needs a value from a request that always failed",
+                client.name, request.method, request.path
+            );
+            system.secrets.hide(&mut reason);
+            obligations.doubt(Subject::Program(id), reason);
         }
     }
 }

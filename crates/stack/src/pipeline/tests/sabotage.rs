@@ -3,6 +3,7 @@
 //! To add a feature, list it in `FEATURES`, and give its program a behavior in `Programs`.
 
 mod after_faults;
+mod request_lists;
 
 use std::collections::{BTreeMap, BTreeSet};
 

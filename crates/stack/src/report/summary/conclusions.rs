@@ -3,7 +3,7 @@
 use std::env::consts::ARCH;
 
 use splitbrain_core::Validity;
-use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::protocol::{CallClass, Outcome};
 use splitbrain_stack_model::recipe::fault::{FaultKind, Recipe};
 use splitbrain_stack_run::check::baseline::validate;
@@ -209,6 +209,10 @@ impl<'a> Summary<'a> {
             return;
         }
         self.evidence.settle_requests(self.system, obligations);
+        if !has_failed {
+            self.evidence.settle_lists(self.system, obligations);
+            self.settle_models(obligations);
+        }
         let (problems, mut remarks) = self.unused_servers(relies_on);
         remarks.extend(problems.iter().filter(|_| has_failed).cloned());
         remarks.extend(self.totals.usage.warnings(self.system));
@@ -225,6 +229,17 @@ impl<'a> Summary<'a> {
                     check.name
                 );
                 obligations.doubt(Subject::Check(id), reason);
+            }
+        }
+    }
+
+    /// Doubts each model that some kind of operation never gave a result.
+    fn settle_models(&self, obligations: &mut Obligations) {
+        for (id, check) in self.system.checks.iter_enumerated() {
+            if let Rule::Model(model) = &check.rule
+                && let Some(gap) = self.totals.usage.model_gap(self.system, model)
+            {
+                obligations.doubt(Subject::Check(id), format!("{}: {gap}", check.name));
             }
         }
     }

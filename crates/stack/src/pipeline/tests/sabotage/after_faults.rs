@@ -4,7 +4,11 @@ use super::*;
 use crate::options::injection::parse_injection;
 
 /// The exit code and the report of a test.
-fn test(file: &str, options: &Options, script: &(dyn Fn() -> Script + Sync)) -> (u8, String) {
+pub(super) fn test(
+    file: &str,
+    options: &Options,
+    script: &(dyn Fn() -> Script + Sync),
+) -> (u8, String) {
     let system = parse(file).unwrap();
     let pipeline = Pipeline {
         system: &system,
@@ -19,12 +23,12 @@ fn test(file: &str, options: &Options, script: &(dyn Fn() -> Script + Sync)) -> 
     (verdict.validity().exit_status(), report)
 }
 
-fn injecting(fault: &str) -> Options {
+pub(super) fn injecting(fault: &str) -> Options {
     Options { injected: vec![parse_injection(fault).unwrap()], shrink: 0, ..options(0..2) }
 }
 
 #[track_caller]
-fn check((status, report): (u8, String), expected_status: u8, expected: &str) {
+pub(super) fn check((status, report): (u8, String), expected_status: u8, expected: &str) {
     assert!(status == expected_status && report.contains(expected), "{report}");
 }
 
@@ -113,6 +117,41 @@ fn only_a_related_failure_excuses_a_request_that_should_have_been_rejected() {
     check(test(file, options, &|| gate("POST /views", false)), 0, "passed");
     check(test(file, options, &|| gate("POST /views", true)), 1, "expected 403");
     check(test(file, options, &|| gate("POST /bans", true)), 0, "passed");
+}
+
+#[test]
+fn an_outage_does_not_excuse_a_request_that_fails_open() {
+    // Retries of the page view come first, wherever in the pass the outage begins.
+    let file = "
+        machines = { log = 'x', bans = 'x', app = 'x {log} {bans}' }
+        clients.list.requests = [{ get = '{app}/page' }, { post = '{app}/export', expect = 402 }]
+    ";
+    let paywall = |fails_open: bool| -> Script {
+        let mut waiting = None;
+        Box::new(move |io, name, input| match (name, input) {
+            ("app", Input::Request(connection, request)) => {
+                waiting = Some((connection, request.starts_with("POST")));
+                io.request("bans", "GET /plan");
+            }
+            ("app", Input::Response(plan)) => {
+                let Some((connection, is_export)) = waiting.take() else { return };
+                let status = match (is_export, plan) {
+                    (false, Some(_)) => 200,
+                    (true, Some(_)) => 402,
+                    (true, None) if fails_open => 201,
+                    (_, None) => 500,
+                };
+                io.respond(connection, status);
+            }
+            (_, Input::Request(connection, _)) => io.respond(connection, 200),
+            _ => {}
+        })
+    };
+    for start in ["0.01", "0.52", "0.57"] {
+        let options = &injecting(&format!("at={start} for=1 crash bans"));
+        check(test(file, options, &|| paywall(false)), 0, "passed");
+        check(test(file, options, &|| paywall(true)), 1, "expected 402");
+    }
 }
 
 #[test]
