@@ -27,6 +27,8 @@ pub mod inputs;
 mod machine;
 mod preflight;
 pub mod pyc;
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+pub mod sqlite;
 mod stage;
 mod subject;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]

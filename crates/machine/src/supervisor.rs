@@ -11,6 +11,7 @@ mod affinity;
 mod arch;
 mod channel;
 mod clock;
+mod databases;
 mod descriptor;
 mod effects;
 mod fs;
@@ -127,7 +128,11 @@ impl Supervisor {
             What::Crash { undone, loss } => report.lost = self.crash(undone, loss)?,
             What::StopHooks => self.scheduler.channel.iter_mut().for_each(Channel::stop),
             What::ResumeHooks => self.scheduler.channel.iter_mut().for_each(Channel::resume),
-            What::ReportFileOperations => self.scheduler.file_gate.is_active = true,
+            What::ReportFileOperations => {
+                self.scheduler.file_gate.is_active = true;
+                self.kernel.databases.is_active = true;
+            }
+            What::ReportSqliteChanges => report.databases = self.kernel.databases.take_changes(),
             What::Rot(choice) => fs::flip_bit(choice)?,
             What::Suspend(now) => self.suspension.begin(now),
             What::Unsuspend(now) => self.suspension.end(now),

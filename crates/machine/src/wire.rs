@@ -141,6 +141,8 @@ pub enum What {
     ResumeHooks,
     /// Report each [`FileOperation`] from now on, and wait for [`Input::FinishFileOperation`].
     ReportFileOperations,
+    /// Fill in [`Report::databases`].
+    ReportSqliteChanges,
     Install(Program),
     /// Copy the disk into this new directory.
     Save(PathBuf),
@@ -189,6 +191,8 @@ pub struct Report {
     /// The host's files that programs have started to use since the last report.
     pub inputs: Vec<FileInput>,
     pub waiting: Vec<Waiting>,
+    /// The SQLite databases that may have changed since they were last reported.
+    pub databases: Vec<SqliteDatabase>,
     /// If this is set, the real report follows once the simulator has responded.
     pub terminal: Option<TerminalRequest>,
 }
@@ -251,6 +255,26 @@ pub enum Effect {
         operation: FileOperation,
         frames: Vec<StackFrame>,
     },
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct SqliteDatabase {
+    pub path: String,
+    /// Its tables, or why they cannot be read.
+    pub tables: Result<Vec<SqliteTable>, String>,
+}
+
+/// How a table differs from when its database was first written to. Each row is a JSON object.
+#[derive(Serialize, Deserialize)]
+pub struct SqliteTable {
+    pub name: String,
+    /// The name of each column, and whether it is part of the primary key.
+    pub columns: Vec<(String, bool)>,
+    pub added: Vec<String>,
+    pub removed: Vec<String>,
+    /// One of its rows, whether or not that has changed.
+    pub sample: Option<String>,
+    pub is_large: bool,
 }
 
 /// Something that a program does to a file with its data.

@@ -8,6 +8,7 @@ mod programs;
 mod clusters;
 mod kernel;
 mod power_cuts;
+mod sqlite;
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -9,6 +9,7 @@ use nix::sys::signal::Signal;
 use splitbrain_core::Rng;
 
 use super::clock::Clock;
+use super::databases::Databases;
 use super::effects::Effects;
 use super::fs::{self, Bytecode, Disk, Listings, Metadata, Overlays, Roots, Trust};
 use super::namespaces;
@@ -29,6 +30,7 @@ pub(super) struct Kernel {
     pub(super) network: Network,
     pub(super) services: Services,
     pub(super) pacing: Pacing,
+    pub(super) databases: Databases,
     pub(super) disk: Disk,
     pub(super) overlays: Overlays,
     pub(super) roots: Roots,
@@ -73,6 +75,7 @@ impl Kernel {
             network: Network::new(setup)?,
             services: Services::new(setup.hosts()),
             pacing: Pacing::default(),
+            databases: Databases::default(),
             disk,
             roots,
             listings: Listings::default(),

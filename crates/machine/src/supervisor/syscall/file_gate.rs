@@ -14,6 +14,7 @@ use syscalls::Sysno;
 
 use super::handler::descriptor;
 use super::paths::{self, PathArg};
+use crate::sqlite::{JOURNAL, WAL};
 use crate::supervisor::abi::{int, size};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
@@ -21,8 +22,6 @@ use crate::supervisor::tracee::{Call, Tid, procfs};
 use crate::wire::{DISK, FileOperation, FileVerb};
 
 /// See <https://www.sqlite.org/fileformat2.html> for these.
-const WAL: &str = "-wal";
-const JOURNAL: &str = "-journal";
 const WAL_FRAME_HEADER: u64 = 24;
 const JOURNAL_HEADER_MIN: u64 = 512;
 
