@@ -22,6 +22,8 @@ mod clients;
 mod code_report;
 #[path = "machines/containers.rs"]
 mod containers;
+#[path = "machines/databases.rs"]
+mod databases;
 #[path = "machines/deploy.rs"]
 mod deploy;
 #[path = "machines/failover.rs"]

@@ -105,14 +105,11 @@ pub fn session_command(system: &System, server: ProgramId) -> Command {
     Command::Words(command).using_tools_of(system, server)
 }
 
-/// The command that runs a statement, or else its stdin, on a service's own SQLite database.
-pub fn sqlite_command(service: &Program, sql: Option<&str>) -> Option<Command> {
-    let script = r#"file=$1/$2; shift 2; exec sqlite3 -batch -bail -init /dev/null "$file" "$@""#;
-    let mut command = Vec::from(["/bin/sh", "-c", script, "sql"].map(Template::plain));
-    command.extend(words("{data}"));
-    command.push(Template::plain(service.sqlite.as_ref()?));
-    command.extend(sql.map(Template::plain));
-    Some(Command::Words(command))
+/// The command that runs a statement on the SQLite database with this absolute path.
+pub fn sqlite_command(path: &str, sql: &str) -> Command {
+    let words = ["sqlite3", "-batch", "-bail", "-init", "/dev/null", path, sql];
+    let shell = ["/bin/sh", "-c", r#"exec "$@""#, "sql"];
+    Command::Words(shell.into_iter().chain(words).map(Template::plain).collect())
 }
 
 pub(super) fn mysql_arguments(Program { name, login, .. }: &Program) -> Vec<Template> {

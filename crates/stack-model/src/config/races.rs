@@ -1,6 +1,7 @@
 //! Reads the `[races]` table.
 
 use super::fields::{Entry, Fields, Parsed};
+use super::model::System;
 
 #[derive(Default, Debug)]
 pub struct Races {
@@ -26,7 +27,7 @@ impl Races {
         };
         let max_requests = fields.read("max-requests", |it| it.number(10_000))?;
         Ok(Self {
-            is_strict: fields.read("strict", Entry::boolean)?.unwrap_or(false),
+            is_strict: fields.read("strict", Entry::boolean)?.unwrap_or(true),
             max_requests: max_requests.unwrap_or(1_500).into(),
             days: fields.read("days", Entry::boolean)?,
             ignored: names("ignore")?,
@@ -43,11 +44,25 @@ impl Races {
         self.included.iter().any(|it| matches(it, table))
     }
 
-    /// The entries that are not about requests, and match none of these tables and columns.
-    pub fn unmatched(&self, names: &[String]) -> impl Iterator<Item = &String> {
-        let all = self.ignored.iter().chain(&self.included).filter(|it| !it.contains('/'));
-        all.filter(|pattern| !names.iter().any(|it| matches(pattern, it)))
+    /// The ignored entries that are not about requests, and match none of these names.
+    pub fn unmatched_ignored(&self, names: &[String]) -> impl Iterator<Item = &String> {
+        unmatched(&self.ignored, names).filter(|pattern| !pattern.contains('/'))
     }
+
+    pub fn unmatched_included(&self, names: &[String]) -> impl Iterator<Item = &String> {
+        unmatched(&self.included, names)
+    }
+}
+
+impl System {
+    /// Whether a check may see data that is not in a SQL database.
+    pub fn has_checks_beyond_sql(&self) -> bool {
+        self.checks.iter().any(|check| !check.is_query)
+    }
+}
+
+fn unmatched<'a>(patterns: &'a [String], names: &[String]) -> impl Iterator<Item = &'a String> {
+    patterns.iter().filter(|pattern| !names.iter().any(|name| matches(pattern, name)))
 }
 
 fn matches(pattern: &str, name: &str) -> bool {

@@ -9,7 +9,7 @@ use splitbrain_core::DiskLoss;
 use splitbrain_machine::container::{Process, Readiness, Root, User};
 use splitbrain_machine::hooks::{Hooks, Origin, StackFrame, Waiting};
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
-use splitbrain_machine::wire::{FileOperation, PowerCutLimit, Program};
+use splitbrain_machine::wire::{FileOperation, PowerCutLimit, Program, SqliteDatabase};
 use splitbrain_stack_model::config::Target;
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 
@@ -84,6 +84,12 @@ pub trait Backend {
     /// What a command prints on a copy of a host's disk. The run does not notice it.
     fn inspect_disk(&mut self, _host: HostId, _launch: Launch) -> Option<Vec<u8>> {
         None
+    }
+
+    /// The SQLite databases that a host has written to since the last call. It starts to follow them
+    /// with [`Signal::ReportFileOperations`].
+    fn sqlite_changes(&mut self, _host: HostId) -> Vec<SqliteDatabase> {
+        Vec::new()
     }
 
     /// A port other than the expected one that a host has listened on, if the backend can tell.

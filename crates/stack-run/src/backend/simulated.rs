@@ -583,6 +583,10 @@ impl Backend for Simulated<'_> {
         Some(finished?.stdout)
     }
 
+    fn sqlite_changes(&mut self, host: HostId) -> Vec<wire::SqliteDatabase> {
+        self.ask(host, What::ReportSqliteChanges).databases
+    }
+
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.hosts[host].other_port
     }

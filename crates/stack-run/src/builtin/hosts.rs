@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use litemap::LiteMap;
 use splitbrain_machine::hooks::{Origin, Waiting};
+use splitbrain_machine::wire::SqliteDatabase;
 use splitbrain_stack_model::config::{Builtin, Received, Selector, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 
@@ -354,6 +355,10 @@ impl Backend for BuiltinHosts<'_> {
 
     fn observe_server(&mut self, host: HostId, prepare: Launch) -> bool {
         self.inner.observe_server(host, prepare)
+    }
+
+    fn sqlite_changes(&mut self, host: HostId) -> Vec<SqliteDatabase> {
+        self.inner.sqlite_changes(host)
     }
 
     fn inspect_disk(&mut self, host: HostId, launch: Launch) -> Option<Vec<u8>> {

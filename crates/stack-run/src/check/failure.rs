@@ -6,7 +6,7 @@ use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, CheckId, HostId, OperationId};
 use splitbrain_stack_model::recipe::fault::FindingKind;
 
-use super::race::{Harm, Race, is_about_data};
+use super::race::{self, Harm, Race, is_about_data};
 use crate::record::{Call, Record, values};
 
 pub const CHECK: &str = "CHECK-FAILED";
@@ -138,7 +138,7 @@ impl Failure {
     }
 
     pub fn fails_test(&self, system: &System) -> bool {
-        !self.is_race_in_data() || system.races.is_strict
+        race::fails_test(system, self.id(), self.harm())
     }
 
     pub fn id(&self) -> &str {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
 
 pub const RACE_ERROR: &str = "RACE-ERROR";
@@ -12,9 +13,15 @@ pub(crate) const RACE_SUCCESS: &str = "RACE-SUCCESS";
 pub(crate) const RACE_BURST: &str = "RACE-BURST";
 pub const DAILY_JOB: &str = "DAILY-JOB";
 
-/// Whether a finding is a difference in data, which only fails a strict test.
+/// Whether a finding is a difference in data.
 pub fn is_about_data(id: &str) -> bool {
     [RACE_DATA, RACE_RETRY, RACE_SUCCESS, DAILY_JOB].contains(&id)
+}
+
+/// Every finding does, except for a leftover, or a difference in data with `strict = false`.
+pub fn fails_test(system: &System, id: &str, harm: Option<Harm>) -> bool {
+    let is_tolerated = harm == Some(Harm::Leftover) || !system.races.is_strict;
+    !(is_about_data(id) && is_tolerated)
 }
 
 #[derive(Clone)]

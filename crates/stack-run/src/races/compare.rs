@@ -161,6 +161,13 @@ impl References {
         self.mask().unstable.into_iter().filter(|it| it.0 != FactKind::Duplicate).map(|it| it.1)
     }
 
+    /// Whether the references have facts, but none that can be compared.
+    pub(crate) fn is_all_unstable(&self) -> bool {
+        let mask = self.mask();
+        let mut facts = self.serial().flat_map(|trial| &trial.facts).peekable();
+        facts.peek().is_some() && facts.all(|fact| mask.unstable.contains(&fact.subject))
+    }
+
     fn is_void(&self, trial: &Trial) -> bool {
         match self.kind {
             // The service did without the lost call, or the hold made it time out.
@@ -257,6 +264,7 @@ pub(super) fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contr
             FactKind::Duplicate => "duplicate value",
             FactKind::Called => "call",
             FactKind::Read => "response",
+            FactKind::Key => "changed key",
         };
         let mut rows = Some(without(own, other)).filter(|it| !it.is_empty()).unwrap_or(own.into());
         let is_partial = rows.len() < own.len() && own.iter().any(|it| !rows.contains(it));

@@ -153,6 +153,7 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         Some((FactKind::Read, name)) => format!("{name} returns different data"),
         Some((FactKind::Called, name)) => format!("the calls to {name} differ"),
         Some((FactKind::Duplicate, name)) => format!("two rows get the same {name}"),
+        Some((FactKind::Key, name)) => format!("the key {name} ends up with a different value"),
         Some((_, name)) => {
             let others =
                 difference.subjects.iter().filter(|it| it.0 <= FactKind::Deleted && it.1 != *name);

@@ -44,6 +44,8 @@ pub enum FactKind {
     Duplicate,
     Called,
     Read,
+    /// A key in Redis has changed.
+    Key,
 }
 
 /// The IDs that a trial has generated, each with its placeholder.
@@ -211,6 +213,10 @@ impl Fact {
             let mut values = values.iter().filter(|value| !BLANKS.contains(&value.as_str()));
             values.any(|value| is_named || is_failure(value))
         })
+    }
+
+    pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
+        self.fields.values().flatten().map(String::as_str)
     }
 
     /// The columns whose numbers have changed, each with its change in millionths.

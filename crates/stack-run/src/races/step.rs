@@ -21,6 +21,10 @@ pub struct Step {
     pub writes: bool,
     /// Whether it writes anything at all, if only to a log or a session.
     pub(crate) writes_logs: bool,
+    /// Whether it writes to something that `[races]` ignores.
+    pub(crate) writes_ignored: bool,
+    /// The tables and keys that it reads as well as writes.
+    pub(crate) consulted: BTreeSet<String>,
     /// Whether it is a read that leaves nothing behind, so that later steps don't need it.
     pub is_optional: bool,
     pub(crate) returns_json: bool,
@@ -41,6 +45,8 @@ pub struct Step {
     /// The stores without tables that it writes to, each with the names of what it writes.
     pub(crate) uncompared: BTreeMap<Uncompared, BTreeSet<String>>,
     pub(crate) sets_cookie: bool,
+    /// Whether it sets, renews or deletes a cookie.
+    pub(crate) has_cookie_header: bool,
     pub(crate) commits_to_sqlite: bool,
     /// Whether it may need two slots of a pool, because it uses two connections to one server or
     /// calls its own service.

@@ -1,38 +1,55 @@
-//! The tables that trials compare, and the SQL that reads, saves and restores them.
+//! The tables that trials compare, and what has happened to their rows.
+//!
+//! A comparison only needs the rows that have changed. A small table on a server is simply read in
+//! full, with the SQL in `statements`. A large one gets the triggers in `journal`, and a machine
+//! reports the changes in its SQLite files by itself. `schema` finds the tables, and `edits` brings
+//! their limits within reach.
+
+mod edits;
+pub(crate) mod journal;
+pub(crate) mod schema;
+pub(crate) mod statements;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use serde_json::Value;
+use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::{Dialect, System};
-use splitbrain_stack_model::ids::ProgramId;
-use splitbrain_stack_model::recipe::pair::Counter;
+use splitbrain_stack_model::ids::{HostId, ProgramId};
 
-use super::facts::{Fact, FactKind, Ids, Row, decimal, millionths, without};
-use crate::record::bare;
-use crate::record::snapshot::{columns_query, words};
+use super::facts::{Fact, FactKind, Ids, Row, without};
+use crate::record::snapshot::words;
 
-pub const ROWS_MAX: usize = 5_000;
-/// The schema that holds a copy of the rows from the setup.
+/// The schema that holds splitbrain's own tables.
 pub(crate) const SAVED: &str = "splitbrain_saved";
-/// A column with one of these words in its name may be the limit of a counter.
-const LIMITS: [&str; 8] =
-    ["capacity", "limit", "max", "maximum", "quota", "seats", "stock", "total"];
 
-/// A table's rows as sorted lines of JSON.
-pub(crate) type Lines = Rc<[String]>;
+/// Where a table is.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Location {
+    pub(crate) host: HostId,
+    /// The name of a PostgreSQL database, or the path of a SQLite file. One connection reaches all
+    /// of MySQL's databases, so those have none.
+    pub(crate) database: Option<String>,
+}
 
 pub struct Table {
-    pub database: ProgramId,
+    pub(crate) location: Location,
     dialect: Dialect,
     /// In lowercase, as in the names of calls.
     pub name: String,
-    sql: String,
+    /// Its name in a query, with any schema and quotes.
+    pub(crate) sql: String,
     columns: Vec<Column>,
     pub is_bookkeeping: bool,
     pub is_compared: bool,
-    pub rows: Lines,
-    pub(crate) initial: Lines,
+    /// Whether it has too many rows to read or edit them all.
+    pub(crate) is_large: bool,
+    /// Why a large table could not be given a journal.
+    pub(crate) journal_error: Option<String>,
+    pub(crate) rows: Rows,
+    /// One of its rows, for when none has changed.
+    pub(crate) sample: Option<String>,
     /// Whether it has changed without being named in a statement, as through a trigger.
     pub(crate) has_hidden_writes: bool,
     /// The columns that change while nobody uses the system, such as a job's last minute.
@@ -47,59 +64,47 @@ struct Column {
     is_generated: bool,
 }
 
-pub(crate) fn schema_query(dialect: Dialect) -> String {
-    let flags = match dialect {
-        Dialect::Postgres => {
-            ", exists (select from pg_index where indrelid = c.oid and indisprimary \
-             and attnum = any(indkey))::int, (attgenerated <> '')::int"
-        }
-        Dialect::Mysql => ", if(column_key = 'PRI', 1, 0), if(generation_expression <> '', 1, 0)",
-        Dialect::Sqlite => ", c.pk > 0, 0",
-    };
-    columns_query(dialect, flags)
+/// A table's rows, as sorted lines of JSON. They are given as a difference from some fixed state,
+/// which is the empty table if it is read in full.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct Rows {
+    added: Rc<[String]>,
+    removed: Rc<[String]>,
 }
 
-/// Lets a session restore tables in any order, and keeps it from waiting long for a lock.
-pub(crate) fn session_settings(dialect: Dialect) -> &'static str {
-    if dialect == Dialect::Postgres {
-        "set session_replication_role = replica; set lock_timeout = '2s'"
-    } else {
-        "set foreign_key_checks = 0, innodb_lock_wait_timeout = 2, lock_wait_timeout = 2"
+impl Location {
+    /// The database that a server's own login uses.
+    pub(crate) fn of_login(system: &System, server: ProgramId) -> Self {
+        let program = &system.programs[server];
+        let is_postgres = program.dialect() == Some(Dialect::Postgres);
+        Self {
+            host: program.hosts[0],
+            database: is_postgres.then(|| program.login.database.clone()),
+        }
     }
 }
 
-/// Parses the output of `schema_query`.
-pub fn parse(system: &System, database: ProgramId, dialect: Dialect, printed: &str) -> Vec<Table> {
-    type Line = (String, String, String, String, String, u8, u8);
-    let mut tables = BTreeMap::new();
-    for line in printed.lines().filter_map(|it| serde_json::from_str::<Line>(it).ok()) {
-        let (table, name, table_sql, sql, kind, is_key, is_generated) = line;
-        let is_bookkeeping = is_bookkeeping(&table) && !system.races.includes(&table);
-        let table = tables.entry(table_sql.clone()).or_insert_with(|| Table {
-            database,
-            dialect,
-            is_bookkeeping,
-            is_compared: !is_bookkeeping && !system.races.ignores(&table),
-            name: table.to_lowercase(),
-            sql: table_sql,
-            columns: Vec::new(),
-            rows: Lines::default(),
-            initial: Lines::default(),
-            has_hidden_writes: false,
-            ticking_columns: BTreeSet::new(),
-        });
-        let (is_key, is_generated) = (is_key == 1, is_generated == 1);
-        table.columns.push(Column { name, sql, kind, is_key, is_generated });
-    }
-    // Many applications put their own name in front of every table, as in `directus_sessions`.
-    for table in tables.values_mut().filter(|table| !system.races.includes(&table.name)) {
-        let is_session = table.name.trim_end_matches('s').ends_with("session");
-        if is_session && table.columns.iter().any(|column| column.name == "user_agent") {
-            table.is_bookkeeping = true;
-            table.is_compared = false;
+impl Rows {
+    pub(crate) fn new(mut added: Vec<String>, mut removed: Vec<String>) -> Self {
+        added.shared_sort();
+        removed.shared_sort();
+        if removed.is_empty() {
+            return Self { added: added.into(), removed: [].into() };
         }
+        Self { added: without(&added, &removed).into(), removed: without(&removed, &added).into() }
     }
-    tables.into_values().collect()
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.added.is_empty() && self.removed.is_empty()
+    }
+
+    fn since(&self, earlier: &Self) -> Self {
+        let added =
+            [without(&self.added, &earlier.added), without(&earlier.removed, &self.removed)];
+        let removed =
+            [without(&earlier.added, &self.added), without(&self.removed, &earlier.removed)];
+        Self::new(added.concat(), removed.concat())
+    }
 }
 
 /// Whether a table records attempts rather than results: `audit_log` or `django_session`, but not
@@ -127,83 +132,21 @@ impl Table {
         self.dialect == Dialect::Sqlite
     }
 
-    /// Prints each row on one line, after the table's index and a space.
-    pub fn select(&self, index: usize) -> String {
-        let line = if self.dialect == Dialect::Postgres {
-            format!("'{index} ' || to_jsonb(t.*)::text")
-        } else if self.is_sqlite() {
-            let values = self.columns.iter().map(|Column { sql, .. }| {
-                format!("case typeof({sql}) when 'blob' then hex({sql}) else {sql} end")
-            });
-            format!("'{index} ' || json_array({})", Vec::from_iter(values).join(", "))
-        } else {
-            let values = self.columns.iter().map(|Column { sql, kind, .. }| {
-                let is_binary =
-                    ["binary", "blob", "bit", "geo", "point"].iter().any(|it| kind.contains(it));
-                if is_binary { format!("hex({sql})") } else { format!("cast({sql} as char)") }
-            });
-            format!("concat('{index} ', json_array({}))", Vec::from_iter(values).join(", "))
-        };
-        format!("select {line} from (select * from {} limit {}) t", self.sql, ROWS_MAX + 1)
+    /// Whether it keeps track of who has logged in, or has tried to.
+    pub(crate) fn is_about_logins(&self) -> bool {
+        let name = self.name.trim_end_matches('s');
+        self.is_bookkeeping && (name.ends_with("session") || name.ends_with("attempt"))
     }
 
-    pub fn save(&self, index: usize) -> String {
-        format!("create table {SAVED}.t{index} as select {} from {};", self.stored(), self.sql)
-    }
-
-    pub fn restore(&self, index: usize) -> String {
-        self.restore_from((!self.initial.is_empty()).then_some(index))
-    }
-
-    /// Replaces its rows with those of the copy with this number, if there is one.
-    pub(crate) fn restore_from(&self, copy: Option<usize>) -> String {
-        let (table, columns) = (&self.sql, self.stored());
-        let option = if self.dialect == Dialect::Postgres { "overriding system value" } else { "" };
-        let insert = copy.map(|number| {
-            format!("insert into {table} ({columns}) {option} select * from {SAVED}.t{number};")
-        });
-        format!("delete from {table}; {}", insert.unwrap_or_default())
-    }
-
-    /// Leaves room for one more change of a counter in every row.
-    pub(crate) fn exhaust(&self, counter: &Counter) -> Option<String> {
-        let sql = |name: &str| Some(&*self.columns.iter().find(|it| it.name == name)?.sql);
-        let (column, limit) =
-            (sql(&counter.column)?, counter.limit.as_deref().map_or(Some("0"), sql)?);
-        let change = decimal(counter.change.into());
-        Some(format!(
-            "update {} set {column} = {limit} - ({change}) where {limit} is not null",
-            self.sql
-        ))
-    }
-
-    /// Sets a limit in every row that has one.
-    pub(crate) fn lower(&self, column: &str, limit: u64) -> Option<String> {
-        let column = &self.columns.iter().find(|it| it.name == column)?.sql;
-        Some(format!("update {} set {column} = {limit} where {column} is not null", self.sql))
-    }
-
-    /// The columns in which its last row has a whole number.
-    pub(super) fn numeric_columns(&self) -> Vec<String> {
-        let row = self.rows.last().map(|line| self.row(line)).unwrap_or_default();
-        let numbers = row.into_iter().filter(|(_, value)| bare(value).parse::<u64>().is_ok());
-        numbers.map(|(name, _)| name).collect()
-    }
-
-    /// A numeric column that looks like the upper limit of this one.
-    pub(crate) fn limit_of(&self, counter: &str) -> Option<String> {
-        let is_limit = |(name, value): &(String, Value)| {
-            name != counter
-                && words(name).iter().any(|it| LIMITS.contains(&&**it))
-                && millionths(&bare(value)).is_some()
-        };
-        self.row(self.rows.first()?).into_iter().find(is_limit).map(|it| it.0)
+    pub(crate) fn is_log(&self) -> bool {
+        let name = self.name.trim_end_matches('s');
+        self.is_bookkeeping && (name.ends_with("log") || name.ends_with("audit"))
     }
 
     /// What has happened to the rows since an earlier reading.
-    pub fn changes(&self, system: &System, before: &Lines, ids: &Ids) -> Vec<Fact> {
-        let keyed = |line: String| {
-            let mut row = self.row(&line);
+    pub(crate) fn changes(&self, system: &System, before: &Rows, ids: &Ids) -> Vec<Fact> {
+        let keyed = |line: &String| {
+            let mut row = self.row(line);
             let key = self.columns.iter().filter(|it| it.is_key);
             let key = Row::from_iter(
                 key.filter_map(|it| Some((it.name.clone(), row.get(&it.name)?.clone()))),
@@ -212,31 +155,34 @@ impl Table {
             row.retain(|column, _| !self.ticking_columns.contains(column));
             (key, row)
         };
+        let Rows { added, removed } = self.rows.since(before);
+        // Each customer may get tables of its own.
+        let name = &ids.replace(self.name.clone());
+
         // Without a primary key, the old and new rows are matched in sorted order.
         let mut old = BTreeMap::<_, Vec<_>>::new();
-        for (key, row) in without(before, &self.rows).into_iter().rev().map(keyed) {
+        for (key, row) in removed.iter().rev().map(keyed) {
             old.entry(Value::from(key).to_string()).or_default().push(row);
         }
+
         let mut facts = Vec::new();
-        for (key, row) in without(&self.rows, before).into_iter().map(keyed) {
+        for (key, row) in added.iter().map(keyed) {
             facts.extend(
                 match old.get_mut(&Value::from(key.clone()).to_string()).and_then(Vec::pop) {
-                    Some(old) => Fact::update(&self.name, &key, [&old, &row], ids),
-                    None => Some(Fact::new(FactKind::Inserted, &self.name, &row, ids)),
+                    Some(old) => Fact::update(name, &key, [&old, &row], ids),
+                    None => Some(Fact::new(FactKind::Inserted, name, &row, ids)),
                 },
             );
         }
-        facts.extend(
-            old.values().flatten().map(|it| Fact::new(FactKind::Deleted, &self.name, it, ids)),
-        );
+        facts.extend(old.values().flatten().map(|it| Fact::new(FactKind::Deleted, name, it, ids)));
         facts
     }
 
     /// `before` are its rows from before a time without requests. A timer may also finish work that
     /// the setup has left, so only the numbers of a single row count.
-    pub(crate) fn find_ticking_columns(&mut self, before: &Lines) {
-        let (old, new) = (without(before, &self.rows), without(&self.rows, before));
-        let ([old], [new]) = (&old[..], &new[..]) else { return };
+    pub(crate) fn find_ticking_columns(&mut self, before: &Rows) {
+        let Rows { added, removed } = self.rows.since(before);
+        let ([old], [new]) = (&removed[..], &added[..]) else { return };
         let (old, new) = (self.row(old), self.row(new));
         let is_same_row = self
             .columns
@@ -256,10 +202,5 @@ impl Table {
             }
             _ => Row::new(),
         }
-    }
-
-    fn stored(&self) -> String {
-        let columns = self.columns.iter().filter(|it| !it.is_generated);
-        Vec::from_iter(columns.map(|it| &*it.sql)).join(", ")
     }
 }

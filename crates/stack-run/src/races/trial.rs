@@ -156,7 +156,7 @@ pub struct Trials {
     /// How many pairs were left unfinished, and whether too many suspects were the reason.
     pub unfinished: u64,
     pub has_many_suspects: bool,
-    /// The writes that were planned, and whether a trial other than a reference has sent each.
+    /// The writes that were planned as double clicks, and whether a trial other than a reference has sent each.
     pub tried: BTreeMap<String, bool>,
     /// Whether each service has ever worked on one request while another was held.
     pub overlapped: BTreeMap<ProgramId, bool>,
@@ -170,6 +170,8 @@ pub struct Trials {
     pub unconfirmed: Vec<String>,
     pub notes: BTreeSet<String>,
     pub not_tested: BTreeSet<String>,
+    /// The writes that no trial could compare. They make the test inconclusive.
+    pub uncompared: BTreeSet<String>,
     /// Why the trials broke off.
     pub broke_off: BTreeSet<String>,
     /// Whether there are pairs, but all of them belong to other shards.
@@ -214,6 +216,12 @@ impl Trials {
         self.broke_off.insert(why.into());
     }
 
+    pub fn note_uncompared(&mut self, what: String) {
+        self.is_inconclusive = true;
+        self.not_tested.insert(what.clone());
+        self.uncompared.insert(what);
+    }
+
     /// Whether any pair was tried, in this test or in one whose results are reused.
     pub fn has_pairs(&self) -> bool {
         self.pairs > 0 || !self.reused.is_empty()
@@ -252,6 +260,7 @@ impl Trials {
         self.repeated = self.repeated.take().or(shard.repeated);
         self.notes.extend(shard.notes);
         self.not_tested.extend(shard.not_tested);
+        self.uncompared.extend(shard.uncompared);
         self.broke_off.extend(shard.broke_off);
         self.has_many_suspects |= shard.has_many_suspects;
         self.is_empty_part |= shard.is_empty_part;

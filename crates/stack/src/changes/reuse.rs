@@ -35,6 +35,8 @@ struct TrialNotes {
     notes: BTreeSet<String>,
     not_tested: BTreeSet<String>,
     repeated: Option<BTreeSet<String>>,
+    tried: BTreeMap<String, bool>,
+    uncompared: BTreeSet<String>,
     /// By the position of the service.
     overlapped: BTreeMap<usize, bool>,
     gaps: Gaps,
@@ -45,38 +47,35 @@ struct TrialNotes {
 
 impl TrialNotes {
     fn of(trials: Trials) -> Self {
-        let Trials {
-            notes, not_tested, repeated, gaps, has_compared_data, days, called_stubs, ..
-        } = trials;
-        let overlapped =
-            trials.overlapped.into_iter().map(|(id, value)| (id.into(), value)).collect();
+        let overlapped = trials.overlapped.into_iter().map(|(id, value)| (id.into(), value));
         Self {
-            notes,
-            not_tested,
-            repeated,
-            overlapped,
-            gaps,
-            has_compared_data,
-            days,
-            called_stubs,
+            notes: trials.notes,
+            not_tested: trials.not_tested,
+            repeated: trials.repeated,
+            tried: trials.tried,
+            uncompared: trials.uncompared,
+            overlapped: overlapped.collect(),
+            gaps: trials.gaps,
+            has_compared_data: trials.has_compared_data,
+            days: trials.days,
+            called_stubs: trials.called_stubs,
         }
     }
 
     fn into_trials(self) -> Trials {
-        let Self {
-            notes, not_tested, repeated, gaps, has_compared_data, days, called_stubs, ..
-        } = self;
-        let overlapped =
-            self.overlapped.into_iter().map(|(id, value)| (id.into(), value)).collect();
+        let overlapped = self.overlapped.into_iter().map(|(id, value)| (id.into(), value));
         Trials {
-            notes,
-            not_tested,
-            repeated,
-            overlapped,
-            gaps,
-            has_compared_data,
-            days,
-            called_stubs,
+            notes: self.notes,
+            not_tested: self.not_tested,
+            repeated: self.repeated,
+            tried: self.tried,
+            is_inconclusive: !self.uncompared.is_empty(),
+            uncompared: self.uncompared,
+            overlapped: overlapped.collect(),
+            gaps: self.gaps,
+            has_compared_data: self.has_compared_data,
+            days: self.days,
+            called_stubs: self.called_stubs,
             ..Trials::default()
         }
     }

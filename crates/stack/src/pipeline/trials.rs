@@ -11,7 +11,7 @@ use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{Selection, Suspect};
 use splitbrain_stack_run::check::CHECK;
-use splitbrain_stack_run::check::race::{Harm, is_about_data};
+use splitbrain_stack_run::check::race::{Harm, fails_test};
 use splitbrain_stack_run::races::trial::{A, Sighting, Trials};
 use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SlowRequest, TrialNews};
 
@@ -177,9 +177,9 @@ impl Pipeline<'_, '_> {
                 if is_accepted(self.system, &sighting) {
                     return;
                 }
-                let is_tolerated = is_about_data(sighting.id) && !self.system.races.is_strict;
-                let fails_test = sighting.id != CHECK && !is_tolerated;
-                if fails_test && !self.options.keep_going {
+                let is_decisive = sighting.id != CHECK
+                    && fails_test(self.system, sighting.id, Some(sighting.harm));
+                if is_decisive && !self.options.keep_going {
                     reports.may_end_test = true;
                     use_spare_threads(false);
                 }
@@ -273,8 +273,7 @@ impl<'env> Context<'env> {
             };
             let lab = Lab { system: self.system, is_real: self.options.is_real, execute };
             // These get at most one line in the report.
-            let is_harmless = sighting.harm == Harm::Leftover && !self.system.races.is_strict;
-            let is_minor = is_harmless || is_accepted(self.system, &sighting);
+            let is_minor = sighting.harm == Harm::Leftover || is_accepted(self.system, &sighting);
             let observers = if is_minor { Observers::NONE } else { Observers::ALL };
             let result = if (self.clock)() == Clock::Interrupted {
                 Err(Halt::Cancelled)

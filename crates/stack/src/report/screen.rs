@@ -143,13 +143,6 @@ impl<'a> Screen<'a> {
         if !list.is_empty() {
             text += &format!("\n{}\n{}\n", self.paint(FAULT, "! also found"), list.join("\n"));
         }
-        if !text.is_empty() && self.verdict.validity() == Validity::Valid {
-            text += &self.paint(
-                FAULT,
-                "  The test passed. To make races fail it, set strict = true under [races].",
-            );
-            text += "\n";
-        }
         text
     }
 

@@ -1,16 +1,13 @@
 //! Records the file operations of services as calls, so that race trials can hold or fail them.
 
 use splitbrain_machine::wire::{DISK, FileOperation, FileVerb};
-use splitbrain_stack_model::config::sqlite_command;
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::protocol::{
     CallClass, Outcome, Request, Resource, Response, Signature,
 };
 
 use super::World;
-use super::hosts::key;
-use super::launch::Launcher;
-use crate::backend::{FileAccess, Launch, Signal};
+use crate::backend::{FileAccess, Signal};
 use crate::record::{EntryKind, PLAIN_FILES, SQLITE_COMMIT};
 
 impl World<'_> {
@@ -48,19 +45,6 @@ impl World<'_> {
             self.record.log(host, step(id));
         }
         self.backend.signal(host, Signal::FinishFileOperation { thread, fails });
-    }
-
-    /// What a query prints on a copy of a service's SQLite database. The run does not notice it.
-    pub(crate) fn read_sqlite(&mut self, host: HostId, sql: &str) -> Option<String> {
-        let system = self.system;
-        let command = sqlite_command(system.program(host), None)?;
-        let installed = self.settings.installed;
-        let launcher =
-            Launcher { system, installed, backend: self.backend, host, key: key(0, host) };
-        let launch =
-            Launch { stdin: format!("{sql};\n").into(), ..launcher.launch_on_host(&command) };
-        let printed = self.backend.inspect_disk(host, launch)?;
-        Some(String::from_utf8_lossy(&printed).into())
     }
 
     /// Gives a stopped host the disk that it had after the setup.

@@ -46,15 +46,6 @@ impl Launcher<'_> {
         }
     }
 
-    /// Launches one of splitbrain's own commands outside any container.
-    pub(super) fn launch_on_host(&self, command: &Command) -> Launch {
-        let mut launch = self.build(command, None, &[], 0);
-        if self.system.program(self.host).container.is_some() {
-            launch.variables = vec![("PATH".into(), self.installed.path.clone())];
-        }
-        launch
-    }
-
     fn in_container(
         &self,
         container: &Container,

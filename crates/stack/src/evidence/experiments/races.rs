@@ -81,7 +81,9 @@ pub(crate) fn trials_recipe(first: &Recipe, selection: Selection) -> Recipe {
 /// The trials of such a recipe's run, with their secrets redacted.
 pub(crate) fn trials_of(run: RunResult) -> Trials {
     let RunResult { mut trials, record, .. } = run;
-    for texts in [&mut trials.not_tested, &mut trials.broke_off, &mut trials.notes] {
+    for texts in
+        [&mut trials.not_tested, &mut trials.uncompared, &mut trials.broke_off, &mut trials.notes]
+    {
         let redacted = std::mem::take(texts).into_iter().map(|mut text| {
             record.secrets.hide(&mut text);
             text
@@ -154,24 +156,51 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
         ));
     }
 
-    let (pairable, others) = requests(system, first);
-    let writes = pairable.iter().filter(|it| is_write(it)).map(|it| it.kind.signature.to_string());
-    let missed =
-        set_of(writes.filter(|name| trials.repeated.as_ref().is_some_and(|it| !it.contains(name))));
     let has_no_trials = trials.has_started && trials.schedules == 0 && trials.reused.is_empty();
-    trials.is_inconclusive |=
-        has_no_trials || !trials.has_pairs() && !trials.is_empty_part && !missed.is_empty();
-    let clients = others.iter().filter(|it| is_write(it)).map(|it| it.kind.link(system));
-    for (names, why) in [
-        (missed, "could not be repeated for a new user"),
-        (clients.collect(), "is not HTTP/1 traffic to a service"),
-    ] {
-        let names = some_of(names.into_iter());
-        gaps.extend((!names.is_empty()).then(|| format!("races of {names}, which {why}")));
-    }
+    trials.is_inconclusive |= has_no_trials;
     for mut gap in gaps {
         first.record.secrets.hide(&mut gap);
         trials.not_tested.insert(gap);
+    }
+    note_untried_writes(system, first, trials, has_stopped);
+}
+
+/// A write that no trial has sent makes the test inconclusive, unless something else may judge it.
+fn note_untried_writes(system: &System, first: &RunResult, trials: &mut Trials, has_stopped: bool) {
+    const IGNORE: &str = "To do without, add the request to `ignore` under [races]";
+    let name_of = |call: &&Call| call.kind.signature.to_string();
+    let is_required = |call: &&Call| is_write(call) && !system.races.ignores(&name_of(call));
+    let (pairable, others) = requests(system, first);
+
+    let is_missed = |name: &String| trials.repeated.as_ref().is_some_and(|it| !it.contains(name));
+    let missed = pairable.into_iter().filter(is_required).map(|call| name_of(&call));
+    let missed = set_of(missed.filter(is_missed));
+    let untried = trials.tried.iter().filter(|(_, was_tried)| !has_stopped && !**was_tried);
+    let untried = untried.map(|(name, _)| name.clone()).filter(|name| !system.races.ignores(name));
+    let untried = set_of(untried);
+
+    let others = others.into_iter().filter(is_required);
+    let (to_services, to_servers): (Vec<_>, Vec<_>) =
+        others.partition(|call| system.program(call.to).is_service());
+    let links = |calls: Vec<&Call>| set_of(calls.iter().map(|call| call.kind.link(system)));
+
+    let has_checks = !system.checks.is_empty();
+    for (names, why, is_excused) in [
+        (missed, format!("could not be repeated for a new user. {IGNORE}"), false),
+        (untried, format!("got no trial. {IGNORE}"), false),
+        (links(to_services), "is not HTTP/1 traffic. Only a check can judge it".into(), has_checks),
+        (links(to_servers), "is not HTTP/1 traffic to a service".into(), true),
+    ] {
+        if names.is_empty() {
+            continue;
+        }
+        let mut gap = format!("races of {}, which {why}", some_of(names.into_iter()));
+        first.record.secrets.hide(&mut gap);
+        if is_excused {
+            trials.not_tested.insert(gap);
+        } else {
+            trials.note_uncompared(gap);
+        }
     }
 }
 

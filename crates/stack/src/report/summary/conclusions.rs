@@ -59,7 +59,8 @@ impl<'a> Summary<'a> {
         }
         self.list_injections(options, &mut verdict);
         self.conclude(&mut verdict, has_failed, &|_| true);
-        if self.system.races.is_strict && !options.has_race_trials() {
+        let has_writes = self.evidence.requests.iter().any(|(_, request)| request.is_write);
+        if has_writes && self.system.races.is_strict && !options.has_race_trials() {
             verdict
                 .not_tested
                 .push("race trials: run them with 'splitbrain sim --only-races'".into());
@@ -244,7 +245,7 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// A test that asks for race trials cannot pass without them.
+    /// A test with race trials cannot pass unless they have compared every write.
     fn require_trials(&self, options: &Options, obligations: &mut Obligations) {
         let (Some(trials), is_only) = (&self.trials, options.races == Races::Only) else { return };
         if trials.is_inconclusive && (is_only || self.system.races.is_strict)
@@ -252,16 +253,19 @@ impl<'a> Summary<'a> {
         {
             let reason = if trials.pairs == 0 && trials.is_cancelled {
                 "the race trials did not start within the time limit; raise or remove --for"
+            } else if !trials.uncompared.is_empty() {
+                "the race trials could not compare every write"
             } else if trials.pairs == 0 {
                 "no writing request could be tried for races"
             } else {
                 "the race trials did not finish"
             };
             obligations.doubt(Subject::Races, reason.into());
-            trials
-                .not_tested
-                .iter()
-                .for_each(|it| obligations.doubt(Subject::Races, format!("not tested: {it}")));
+            let has_stopped = trials.is_cancelled || !trials.broke_off.is_empty();
+            let is_only_cause = !trials.uncompared.is_empty() && !has_stopped;
+            for gap in if is_only_cause { &trials.uncompared } else { &trials.not_tested } {
+                obligations.doubt(Subject::Races, format!("not tested: {gap}"));
+            }
         }
     }
 

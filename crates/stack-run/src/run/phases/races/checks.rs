@@ -9,6 +9,7 @@ use splitbrain_stack_model::ids::CheckId;
 
 use super::driver::Driver;
 use crate::check::{CheckResult, Failure};
+use crate::races::tables::Location;
 use crate::run::phases::final_checks;
 use crate::run::result::Halt;
 
@@ -41,7 +42,8 @@ fn result(driver: &mut Driver<'_, '_>, check: &Check) -> Result<Option<String>, 
         return Ok(None);
     };
     if let Some(server) = check.database.filter(|it| run.system.programs[*it].preset.is_some()) {
-        let printed = driver.database.query(run, server, &check.source)?;
+        let printed =
+            driver.database.query(run, &Location::of_login(run.system, server), &check.source)?;
         return Ok(printed.ok().filter(|it| !it.is_empty()));
     }
     run.world.start(host);

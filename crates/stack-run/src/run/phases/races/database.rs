@@ -1,98 +1,136 @@
-//! Reads and restores the data, through a database client that stays open between queries.
+//! Keeps track of the data in all databases, and puts it back.
+//!
+//! `session` talks to the SQL servers, and `servers` reads their tables. `sqlite` gets the tables
+//! that are in files. `checkpoints` saves and restores.
 
 mod checkpoints;
+mod servers;
+mod session;
+mod sqlite;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) use checkpoints::Checkpoint;
 use checkpoints::Copies;
-use litemap::LiteMap;
-use splitbrain_core::{DiskLoss, SharedSort};
-use splitbrain_stack_model::config::{Dialect, session_command};
+use session::Session;
 use splitbrain_stack_model::ids::ProgramId;
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Start};
 
-use super::redis::Keys;
-use crate::races::tables::{self, Lines, ROWS_MAX, SAVED, Table};
+use super::redis::{Keys, Values, ValuesSnapshot};
+use crate::races::facts::{Fact, Ids};
+use crate::races::step::Step;
+use crate::races::tables::{Location, Rows, Table};
 use crate::record::Call;
 use crate::record::footprint::{ANYTHING, is_redis, is_write, target};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
-const END: &str = "splitbrain: end of result";
-/// Stands for all SQLite tables, because a commit does not show which of them it changes.
-const SQLITE: &str = "(sqlite)";
+const SCHEMA_VERBS: [&str; 4] = ["ALTER", "CREATE", "DROP", "RENAME"];
 
 #[derive(Default)]
 pub(super) struct Database {
+    /// New tables are added at the end, so a table's position identifies it.
     pub(super) tables: Vec<Table>,
     /// Whether a counter has been changed by hand, which the next trial must undo.
     pub(super) is_exhausted: bool,
     /// The services that keep data in their files, and whether those have changed since the setup.
     pub(super) data_disks: BTreeMap<ProgramId, bool>,
-    /// The server that the client is connected to.
-    session: Option<ProgramId>,
+    pub(super) values: Values,
+    session: Session,
     /// The number of calls whose writes the tables reflect.
     seen: usize,
+    /// The names that statements have written to, including views and temporary tables.
+    known_names: BTreeSet<String>,
+    /// The last position in each journal, by the position of its table.
+    journals: BTreeMap<usize, u64>,
     keys: Keys,
     copies: Copies,
 }
 
+/// The data at one moment.
+#[derive(Default)]
+pub(super) struct Snapshot {
+    tables: Vec<Rows>,
+    values: ValuesSnapshot,
+}
+
+/// What has been sent to the SQL servers since the last snapshot.
+#[derive(Default)]
+struct Writes {
+    tables: BTreeSet<String>,
+    may_change_schema: bool,
+}
+
+impl Snapshot {
+    /// A table that was found later had no rows yet.
+    fn rows(&self, position: usize) -> Rows {
+        self.tables.get(position).cloned().unwrap_or_default()
+    }
+}
+
 impl Database {
-    /// Reads all tables, and keeps a copy of their rows.
+    /// Reads all tables, and remembers their rows.
     pub(super) fn open(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
-        let system = run.system;
-        for (id, program) in system.programs.iter_enumerated() {
-            let dialect = program.preset.and(program.dialect());
-            if let Some(dialect) =
-                dialect.filter(|_| !system.replication.is_replica(program.hosts[0]))
-            {
-                let printed = self.require(run, id, &tables::schema_query(dialect))?;
-                self.tables.extend(tables::parse(system, id, dialect, &printed));
-                self.require(run, id, &format!("create schema {SAVED}"))?;
-            } else if program.sqlite.is_some() && run.recipe.behavior().has_further_trials {
-                let printed = self.query(run, id, &tables::schema_query(Dialect::Sqlite))?;
-                let printed = printed.unwrap_or_default();
-                self.tables.extend(tables::parse(system, id, Dialect::Sqlite, &printed));
-            }
-        }
-        Keys::save(run)?;
-        self.read(run, |_| true)?;
-        self.tables.iter_mut().for_each(|it| it.initial = it.rows.clone());
-        let needs_copy = |it: &Table| it.is_compared && !it.is_sqlite() && !it.rows.is_empty();
-        self.for_tables(run, needs_copy, Table::save, "").map(drop)
+        self.take_writes(run);
+        self.find_tables(run)?;
+        Keys::save(run)
     }
 
-    /// The rows of every table. Unless `is_thorough`, it only reads those that may have changed.
+    /// Brings the tables up to date. Unless `is_thorough`, it only reads those that a statement has
+    /// named, and those that are known to change along with others.
     pub(super) fn snapshot(
         &mut self,
         run: &mut Run<'_>,
         is_thorough: bool,
-    ) -> Result<Vec<Lines>, Halt> {
-        let (written, before) = (self.take_writes(run), self.rows());
-        let is_named = |table: &Table| {
-            let name = if table.is_sqlite() { SQLITE } else { &table.name };
-            written.contains(name) || written.contains(ANYTHING)
-        };
-        if !written.is_empty() {
-            self.read(run, |it| is_thorough || it.has_hidden_writes || is_named(it))?;
+    ) -> Result<Snapshot, Halt> {
+        let writes = self.take_writes(run);
+        if writes.may_change_schema {
+            self.find_tables(run)?;
         }
-        for (table, before) in self.tables.iter_mut().zip(before).filter(|_| is_thorough) {
+
+        let before = self.rows();
+        let is_named =
+            |table: &Table| writes.tables.contains(&table.name) || writes.tables.contains(ANYTHING);
+        if !writes.tables.is_empty() {
+            self.read(run, |table| is_thorough || table.has_hidden_writes || is_named(table))?;
+        }
+        for (table, before) in self.tables.iter_mut().zip(before) {
             table.has_hidden_writes |= !is_named(table) && table.rows != before;
         }
-        Ok(self.rows())
+
+        self.read_sqlite(run)?;
+        Ok(Snapshot { tables: self.rows(), values: self.values.snapshot(run)? })
     }
 
-    /// Puts back the rows and the Redis values from the setup.
-    pub(super) fn restore(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
-        self.snapshot(run, false)?;
-        let is_restored = |it: &Table| it.is_compared && !it.is_sqlite();
-        self.for_tables(run, |it| is_restored(it) && it.rows != it.initial, Table::restore, "")?;
-        self.tables
-            .iter_mut()
-            .filter(|it| is_restored(it))
-            .for_each(|it| it.rows = it.initial.clone());
-        self.keys.restore(run)
+    /// What has happened to the tables between a snapshot and the latest one.
+    pub(super) fn row_changes(&self, run: &Run<'_>, before: &Snapshot, ids: &Ids) -> Vec<Fact> {
+        let mut facts = Vec::new();
+        for (position, table) in self.tables.iter().enumerate() {
+            let before = before.rows(position);
+            if table.is_compared && table.rows != before {
+                facts.extend(table.changes(run.system, &before, ids));
+            }
+        }
+        facts
+    }
+
+    /// The names of the tables that are known to have changed, although they are not compared.
+    pub(super) fn uncompared_changes(&self, before: &Snapshot) -> impl Iterator<Item = String> {
+        let tables = self.tables.iter().enumerate().filter(|(_, table)| !table.is_compared);
+        let changed = tables.filter(|(position, table)| table.rows != before.rows(*position));
+        changed.map(|(_, table)| table.name.clone())
+    }
+
+    /// What has happened to the keys in Redis between a snapshot and the latest one.
+    pub(super) fn key_changes(&self, before: &Snapshot, ids: &Ids) -> Vec<Fact> {
+        self.values.changes(&before.values, ids)
+    }
+
+    /// Learns which columns have changed since a snapshot, although there were no requests.
+    pub(super) fn find_ticking_columns(&mut self, before: &Snapshot) {
+        for (position, table) in self.tables.iter_mut().enumerate() {
+            table.find_ticking_columns(&before.rows(position));
+        }
     }
 
     pub(super) fn changed_disks(&self) -> Vec<ProgramId> {
@@ -102,25 +140,34 @@ impl Database {
 
     /// Starts afresh after the changed disks have been reset.
     pub(super) fn forget_disks(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
+        let services = self.changed_disks();
+        let is_reset = |table: &&mut Table| {
+            table.is_sqlite() && services.contains(&run.system.hosts[table.location.host].program)
+        };
+        self.tables.iter_mut().filter(is_reset).for_each(|table| table.rows = Rows::default());
+
         self.snapshot(run, false)?;
         self.data_disks.values_mut().for_each(|has_changed| *has_changed = false);
-        self.read(run, Table::is_sqlite)
+        Ok(())
     }
 
-    /// The server and the statement that bring the rows into this state.
-    pub(super) fn edit_for(&self, start: &Start) -> Option<(ProgramId, String)> {
-        let find = |name: &str| self.tables.iter().find(|table| table.name == name);
-        match start {
-            Start::LastOne(counter) => {
-                let table = find(&counter.table)?;
-                Some((table.database, table.exhaust(counter)?))
-            }
-            Start::Lowered(Limit { place: LimitPlace::Column { table, column }, value }) => {
-                let table = find(table)?;
-                Some((table.database, table.lower(column, *value)?))
+    /// The statements that bring the rows into this state. Several databases may have the table.
+    pub(super) fn edits_for(&self, start: &Start, steps: &[Step]) -> Vec<(Location, String)> {
+        let facts = steps.iter().flat_map(|step| step.facts.iter().flatten());
+        let words = steps.iter().flat_map(|step| &step.footprint.touched).map(String::as_str);
+        let used = BTreeSet::from_iter(facts.flat_map(Fact::values).chain(words));
+
+        let edit = |table: &Table| match start {
+            Start::LastOne(counter) if counter.table == table.name => table.exhaust(counter, &used),
+            Start::Lowered(Limit { place: LimitPlace::Column { table: name, column }, value })
+                if *name == table.name =>
+            {
+                table.lower(column, *value, &used)
             }
             _ => None,
-        }
+        };
+        let tables = self.tables.iter().filter(|table| table.is_compared);
+        tables.filter_map(|table| Some((table.location.clone(), edit(table)?))).collect()
     }
 
     pub(super) fn is_bookkeeping(&self, call: &Call) -> bool {
@@ -131,116 +178,37 @@ impl Database {
     pub(super) fn query(
         &mut self,
         run: &mut Run<'_>,
-        server: ProgramId,
+        location: &Location,
         sql: &str,
     ) -> Result<Result<String, String>, Halt> {
-        let (system, mut script) = (run.system, format!("{sql}\n;\nselect '{END}';\n"));
-        let Some((host, dialect)) = system.operator.zip(system.programs[server].dialect()) else {
-            return Ok(Err("it is not a database".into()));
-        };
-        if dialect == Dialect::Sqlite {
-            let printed = run.world.read_sqlite(system.programs[server].hosts[0], sql);
-            return Ok(printed.ok_or_else(|| "the sqlite3 command failed".into()));
-        }
-        if self.session.replace(server) != Some(server) || !run.world.hosts[host].is_running {
-            if run.world.hosts[host].is_running {
-                run.world.kill(host, DiskLoss::KeepAll);
-            }
-            run.world.hosts[host].is_interactive = true;
-            run.world.boot(host, Some(&session_command(system, server)));
-            script = format!("{};\n{script}", tables::session_settings(dialect));
-        }
-        let (earlier, end) = (run.world.calls.made_by(host).len(), format!("{END}\n"));
-        run.world.backend.write_stdin(host, script.into());
-        run.until(system.recovery, |run| {
-            run.world.output[host].stdout.ends_with(end.as_bytes())
-                || !run.world.hosts[host].is_running
-        })?;
-        let printed = std::mem::take(&mut run.world.output[host].stdout);
-        let Some(printed) = printed.strip_suffix(end.as_bytes()) else {
-            self.session = None;
-            return Ok(Err(format!(
-                "its client did not finish{}",
-                run.world.output[host].reason()
-            )));
-        };
-        let mut calls =
-            run.world.calls.made_by(host)[earlier..].iter().map(|it| &run.world.record.calls[*it]);
-        // MySQL's client sends `select $$` when it starts, and expects an error.
-        Ok(match calls.find(|it| it.is_error() && !it.text.contains("$$")) {
-            Some(failed) => Err(failed.result_text().into()),
-            None => Ok(String::from_utf8_lossy(printed).into()),
-        })
+        self.session.query(run, location, sql)
     }
 
-    fn require(&mut self, run: &mut Run<'_>, server: ProgramId, sql: &str) -> Result<String, Halt> {
-        let name = &run.system.programs[server].name;
-        self.query(run, server, sql)?
-            .map_err(|why| Halt::error(format!("a query on {name} failed: {why}")))
+    fn rows(&self) -> Vec<Rows> {
+        self.tables.iter().map(|table| table.rows.clone()).collect()
     }
 
-    /// Runs one script on each server, with a part for each selected table.
-    fn for_tables(
-        &mut self,
-        run: &mut Run<'_>,
-        is_selected: impl Fn(&Table) -> bool,
-        part: fn(&Table, usize) -> String,
-        separator: &str,
-    ) -> Result<String, Halt> {
-        let mut scripts = LiteMap::<_, Vec<_>>::new();
-        for (index, table) in self.tables.iter().enumerate().filter(|it| is_selected(it.1)) {
-            let needs_new_session = self.session != Some(table.database);
-            scripts
-                .entry((needs_new_session, table.database))
-                .or_default()
-                .push(part(table, index));
-        }
-        scripts
-            .into_iter()
-            .map(|((_, server), parts)| self.require(run, server, &parts.join(separator)))
-            .collect()
-    }
-
-    fn read(
-        &mut self,
-        run: &mut Run<'_>,
-        is_selected: impl Fn(&Table) -> bool,
-    ) -> Result<(), Halt> {
-        let is_read = |table: &Table| table.is_compared && is_selected(table);
-        let printed = self.for_tables(run, is_read, Table::select, " union all ")?;
-        let mut rows = LiteMap::<_, Vec<String>>::new();
-        for (index, row) in printed.lines().filter_map(|it| it.split_once(' ')) {
-            rows.entry(index).or_default().push(row.into());
-        }
-        for (index, table) in self.tables.iter_mut().enumerate().filter(|it| is_read(it.1)) {
-            let mut rows = rows.remove(&*index.to_string()).unwrap_or_default();
-            rows.shared_sort();
-            (table.is_compared, table.rows) = (rows.len() <= ROWS_MAX, rows.into());
-        }
-        Ok(())
-    }
-
-    fn rows(&self) -> Vec<Lines> {
-        self.tables.iter().map(|it| it.rows.clone()).collect()
-    }
-
-    /// The tables that have been written since the last call.
-    fn take_writes(&mut self, run: &Run<'_>) -> BTreeSet<String> {
-        let (calls, mut written) = (&run.world.record.calls.raw, BTreeSet::new());
+    fn take_writes(&mut self, run: &Run<'_>) -> Writes {
+        let (calls, mut writes) = (&run.world.record.calls.raw, Writes::default());
         for call in &calls[std::mem::replace(&mut self.seen, calls.len())..] {
             if is_write(call) {
                 self.data_disks.entry(call.kind.to).and_modify(|has_changed| *has_changed = true);
             }
+
+            let server = run.system.program(call.to);
             if is_redis(call) {
                 self.keys.add(call);
-            } else if is_write(call) && run.system.program(call.to).sqlite.is_some() {
-                let reads_sqlite = self.tables.iter().any(Table::is_sqlite);
-                written.insert(if reads_sqlite { SQLITE } else { target(call) }.into());
-            } else if is_write(call) && run.system.program(call.to).dialect().is_some() {
-                written.insert(target(call).into());
+                self.values.add(call, self.keys.database_of(call));
+            } else if is_write(call) && server.preset.is_some() && server.dialect().is_some() {
+                let is_own = Some(call.from) == run.system.operator;
+                let is_new = self.known_names.insert(target(call).into())
+                    && self.tables.iter().all(|table| table.name != target(call));
+                let is_about_schema = SCHEMA_VERBS.contains(&&*call.kind.signature.verb);
+                writes.may_change_schema |= !is_own && (is_new || is_about_schema);
+                writes.tables.insert(target(call).into());
             }
         }
-        self.copies.note_writes(&self.tables, &written);
-        written
+        self.copies.note_writes(&self.tables, &writes.tables);
+        writes
     }
 }

@@ -12,14 +12,13 @@ use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, Start};
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{Activity, BRIEF, service_calls};
-use super::database::{Checkpoint, Database};
+use super::database::{Checkpoint, Database, Snapshot};
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
 use crate::races::limits::lowered;
 use crate::races::plan;
 use crate::races::step::Step;
-use crate::races::tables::Lines;
 use crate::races::trial::{A, Reply, Trial, Trials};
 use crate::races::vary::SERIAL;
 use crate::record::footprint::is_write;
@@ -332,21 +331,13 @@ impl<'r, 'a> Driver<'r, 'a> {
     /// The changes to the tables since a snapshot, and the calls to stubs since a position.
     pub(super) fn facts(
         &mut self,
-        before: &[Lines],
+        before: &Snapshot,
         first_call: usize,
         is_thorough: bool,
     ) -> Result<Vec<Fact>, Halt> {
         self.database.snapshot(self.run, is_thorough)?;
         let system = self.run.system;
-        let tables = self
-            .database
-            .tables
-            .iter()
-            .zip(before)
-            .filter(|it| it.0.is_compared && it.0.rows != *it.1);
-        let mut facts = Vec::from_iter(
-            tables.flat_map(|(table, before)| table.changes(system, before, &self.ids)),
-        );
+        let mut facts = self.database.row_changes(self.run, before, &self.ids);
         for (id, call) in service_calls(self.run, first_call) {
             let is_stub = matches!(system.program(call.to).builtin, Some(Builtin::Stub(_)));
             // A call has its effect even if the response is lost.

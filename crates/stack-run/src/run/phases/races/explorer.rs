@@ -43,8 +43,8 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     // A retest of certain requests is the fallback for when a rewind has misled the trials.
     driver.rewinds.is_enabled =
         driver.run.recipe.selection.requests.is_empty() && driver.database.data_disks.is_empty();
-    let overlaps = shard.pairs.iter().filter(|pair| !matches!(pair.kind, PairKind::Days(_)));
-    let planned = set_of(overlaps.flat_map(|pair| pair.steps));
+    let double_clicks = shard.pairs.iter().filter(|pair| pair.kind == PairKind::Twice);
+    let planned = set_of(double_clicks.flat_map(|pair| pair.steps));
     for pair in &shard.pairs {
         note_outcome(driver, pair, PairOutcome::Passed);
     }
@@ -111,7 +111,7 @@ impl Explorer {
             let has_budget = driver.has_budget();
             let is_due = |pair: &Pair| match is_days(pair) {
                 true => !has_budget || self.unfinished.is_empty(),
-                false => has_budget,
+                false => has_budget || is_first_of_its_write(driver, pair),
             };
             if let Some(pair) =
                 self.queue.iter().position(is_due).and_then(|it| self.queue.remove(it))
@@ -278,6 +278,13 @@ impl Explorer {
             driver.totals.not_tested.insert(gap);
         }
     }
+}
+
+/// The budget decides how thoroughly a write is tested, but never whether it is tested.
+fn is_first_of_its_write(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
+    let step = &driver.steps[pair.steps[A]];
+    let was_tried = driver.tried.iter().any(|other| driver.steps[*other].name == step.name);
+    pair.kind == PairKind::Twice && step.writes && !was_tried
 }
 
 fn suspect(driver: &Driver<'_, '_>, pair: &Pair, schedule: usize) -> Suspect {

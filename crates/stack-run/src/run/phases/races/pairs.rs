@@ -229,6 +229,16 @@ impl PairTest {
             unstable
                 .map(|it| format!("some races in {it}, which differs even between serial runs")),
         );
+        let name = &driver.steps[self.pair.steps[A]].name;
+        let has_no_findings = driver.totals.suspects.is_empty() && round.found.is_empty();
+        let is_required =
+            self.pair.kind == PairKind::Twice && !driver.run.system.races.ignores(name);
+        if is_required && has_no_findings && self.references.is_all_unstable() {
+            driver.totals.note_uncompared(format!(
+                "what {name} writes: all of it differs even between serial runs. Make it \
+                 repeatable, or add the request to `ignore` under [races]"
+            ));
+        }
         if !round.has_broken_check && !self.rewinds {
             round.has_broken_check = self.broken_check(driver, &before)?.is_some();
         }

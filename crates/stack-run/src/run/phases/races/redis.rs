@@ -1,4 +1,7 @@
 //! Undoes what requests have stored in Redis, so that a restored database has no stale cache.
+//! `values` compares it.
+
+mod values;
 
 use std::collections::BTreeSet;
 
@@ -6,6 +9,7 @@ use litemap::LiteMap;
 use splitbrain_stack_model::config::{Role, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::time::SECOND;
+pub(super) use values::{Values, ValuesSnapshot};
 
 use crate::backend::RawRequest;
 use crate::record::Call;
@@ -81,7 +85,7 @@ impl Keys {
             self.selected
                 .extend(call.text.split(' ').nth(1).map(|it| (call.connection, it.into())));
         } else if call.parent.is_some() && VALUE_WRITES.iter().any(|it| verb.starts_with(it)) {
-            let database = self.selected.get(&call.connection).map_or("0", |it| it).into();
+            let database = self.database_of(call);
             self.written
                 .entry((call.to, database))
                 .or_default()
@@ -89,11 +93,15 @@ impl Keys {
         }
     }
 
+    pub(super) fn database_of(&self, call: &Call) -> String {
+        self.selected.get(&call.connection).map_or("0", |it| it).into()
+    }
+
     pub(super) fn restore(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
         for ((server, database), keys) in std::mem::take(&mut self.written) {
             let (count, keys) =
                 (keys.len().to_string(), Vec::from_iter(keys.iter().map(String::as_str)));
-            send(run, server, &[&["EVAL", RESTORE, &count], &keys[..], &[&database]].concat())?;
+            ask(run, server, &[&["EVAL", RESTORE, &count], &keys[..], &[&database]].concat())?;
         }
         Ok(())
     }
@@ -105,22 +113,27 @@ fn send_to_all(run: &mut Run<'_>, command: &[&str]) -> Result<(), Halt> {
         system.program(*host).protocol.is_some_and(|it| it.name == "redis")
             && !system.replication.is_replica(*host)
     });
-    servers.try_for_each(|server| send(run, server, command))
+    servers.try_for_each(|server| ask(run, server, command).map(drop))
 }
 
-fn send(run: &mut Run<'_>, server: HostId, command: &[&str]) -> Result<(), Halt> {
+/// Returns all that the server sends before it closes the connection.
+fn ask(run: &mut Run<'_>, server: HostId, command: &[&str]) -> Result<String, Halt> {
     let encode = |words: &[&str]| {
         let items = words.iter().map(|it| format!("${}\r\n{it}\r\n", it.len()));
         format!("*{}\r\n{}", words.len(), String::from_iter(items))
     };
     let password = Some(&run.system.program(server).login.password).filter(|it| !it.is_empty());
-    let text = password.map(|it| encode(&["AUTH", it])).unwrap_or_default() + &encode(command);
-    let Some(from) = run.world.clients().next() else { return Ok(()) };
+    let login = password.map(|it| encode(&["AUTH", it])).unwrap_or_default();
+    let text = login + &encode(command) + &encode(&["QUIT"]);
+
+    let Some(from) = run.world.clients().next() else { return Ok(String::new()) };
     let id = run.world.request(RawRequest {
         from,
         to: Target::Host(server),
         method: String::new(),
         bytes: text.into(),
     });
-    run.until(SECOND, |run| run.world.requests.get(id).response.is_some()).map(drop)
+    run.world.requests.start_tap(id, true);
+    run.until(SECOND, |run| run.world.requests.get(id).response.is_some())?;
+    Ok(String::from_utf8_lossy(&run.world.requests.drain_tap(id).bytes).into())
 }

@@ -4,8 +4,10 @@ use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::config::{Command, Program, sqlite_command};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::recipe::fault::FaultKind;
+use splitbrain_stack_model::recipe::pair::Start;
 
 use super::driver::Driver;
+use crate::races::tables::Location;
 use crate::run::phases::startup::bring_up;
 use crate::run::result::Halt;
 
@@ -15,10 +17,8 @@ pub(super) fn survives_restart(service: &Program) -> bool {
 
 impl Driver<'_, '_> {
     pub(super) fn restart_services(&mut self) -> Result<(), Halt> {
-        let programs = self.run.system.programs.iter_enumerated();
-        let services = Vec::from_iter(programs.filter(|(_, it)| it.is_service()).map(|(id, _)| id));
         self.is_broken = false;
-        self.restart(&services)
+        self.restart(&self.services())
     }
 
     pub(super) fn restart(&mut self, programs: &[ProgramId]) -> Result<(), Halt> {
@@ -40,21 +40,53 @@ impl Driver<'_, '_> {
         self.database.forget_disks(self.run)
     }
 
+    /// Reads the tables for the first time.
+    pub(super) fn open_database(&mut self) -> Result<(), Halt> {
+        self.database.open(self.run)?;
+
+        // In MySQL, a service's open transaction keeps a table from getting a trigger.
+        let has_failed = self.database.tables.iter().any(|table| table.journal_error.is_some());
+        let mut services = self.services();
+        services.retain(|service| survives_restart(&self.run.system.programs[*service]));
+        if has_failed {
+            self.stop(&services);
+            self.database.install_journals(self.run)?;
+            self.start_again(&services)?;
+        }
+        Ok(())
+    }
+
+    /// Brings the rows into the state that a pair starts from. Returns whether that worked.
+    pub(super) fn edit_rows(&mut self, start: &Start) -> Result<bool, Halt> {
+        self.database.snapshot(self.run, false)?;
+        let mut has_succeeded = false;
+        for (location, sql) in self.database.edits_for(start, &self.steps) {
+            has_succeeded |= self.execute(&location, &sql)?;
+        }
+        Ok(has_succeeded)
+    }
+
     /// Runs a statement on a server or in a service's SQLite database. Returns whether it worked.
-    pub(super) fn execute(&mut self, server: ProgramId, sql: &str) -> Result<bool, Halt> {
-        let Some(command) = sqlite_command(&self.run.system.programs[server], Some(sql)) else {
-            return Ok(self.database.query(self.run, server, sql)?.is_ok());
+    fn execute(&mut self, location: &Location, sql: &str) -> Result<bool, Halt> {
+        let owner = self.run.system.hosts[location.host].program;
+        let program = &self.run.system.programs[owner];
+        let Some(path) = location.database.as_ref().filter(|_| program.is_service()) else {
+            return Ok(self.database.query(self.run, location, sql)?.is_ok());
         };
         // Nothing else can run on a service's machine while the service does.
-        if !survives_restart(&self.run.system.programs[server]) {
+        if !survives_restart(program) {
             return Ok(false);
         }
-        let mut has_succeeded = true;
-        for host in self.stop(&[server]) {
-            has_succeeded &= self.complete(host, &command)?;
-        }
-        self.start_again(&[server])?;
+
+        self.stop(&[owner]);
+        let has_succeeded = self.complete(location.host, &sqlite_command(path, sql))?;
+        self.start_again(&[owner])?;
         Ok(has_succeeded)
+    }
+
+    fn services(&self) -> Vec<ProgramId> {
+        let programs = self.run.system.programs.iter_enumerated();
+        programs.filter(|(_, program)| program.is_service()).map(|(id, _)| id).collect()
     }
 
     fn complete(&mut self, host: HostId, command: &Command) -> Result<bool, Halt> {

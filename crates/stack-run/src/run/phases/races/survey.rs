@@ -6,7 +6,7 @@ mod describe;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
-use blind_spots::note_gaps;
+use blind_spots::{note_gaps, widen_comparison};
 use describe::{describe, describe_resources};
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::collect::map_of;
@@ -43,16 +43,15 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     driver.run.advance(system.settle)?;
     // The trials send their requests from the clients' hosts.
     system.hosts_in(Role::Client).for_each(|it| driver.run.world.hosts[it].is_running = true);
-    driver.database.open(driver.run)?;
+    driver.open_database()?;
+    let initial = driver.database.snapshot(driver.run, false)?;
     if driver.run.recipe.behavior().has_further_trials {
         driver.run.world.report_file_operations();
     }
     driver.activity.learn(driver.run)?;
     if driver.run.recipe.behavior().has_further_trials {
         driver.database.snapshot(driver.run, false)?;
-        for table in driver.database.tables.iter_mut().filter(|table| table.is_compared) {
-            table.find_ticking_columns(&table.initial.clone());
-        }
+        driver.database.find_ticking_columns(&initial);
     }
     let clients =
         Vec::from_iter(system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client));
@@ -81,6 +80,7 @@ pub(super) fn send_all(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     for pass in 0..2 {
         times = send_lists(driver, pass, usize::MAX)?;
     }
+    widen_comparison(driver)?;
     note_gaps(driver);
     note_slow_request(driver, &times);
     Ok(())
@@ -93,7 +93,7 @@ pub(super) fn send_needed(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Res
     send_lists(driver, 0, count)?;
     let names = suspect.pair.steps.map(|position| Some(&driver.steps.get(position)?.name));
     if names == suspect.requests.each_ref().map(Some) {
-        return Ok(true);
+        return widen_comparison(driver).map(|()| true);
     }
     let requests = driver.steps.drain(..).filter(|step| step.webhook.is_none());
     let steps =
@@ -191,6 +191,8 @@ fn send_step(
     driver.collect_webhooks(user);
     let facts = driver.facts(&before, id.0, true)?;
     let step = &mut driver.steps[position];
+    step.footprint.written.extend(driver.database.uncompared_changes(&before));
+    step.has_cookie_header |= response.header("set-cookie").is_some();
     (step.facts[pass], step.has_succeeded) = (facts, step.has_succeeded || reply.is_success());
     step.is_optional = (pass == 0 || step.is_optional) && !may_write && user.knows_only(&earlier);
     step.sets_cookie |= user.has_new_cookie(&earlier);

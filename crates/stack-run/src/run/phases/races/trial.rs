@@ -8,11 +8,11 @@ use splitbrain_stack_model::recipe::pair::{Pair, PairKind};
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{LONG_WAIT, service_calls};
+use super::database::Snapshot;
 use super::driver::{Driver, User};
 use super::rewind;
 use crate::races::facts::{Fact, FactKind};
 use crate::races::plan::later_reads;
-use crate::races::tables::Lines;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::races::vary::varied;
 use crate::run::result::Halt;
@@ -25,7 +25,7 @@ pub(super) struct TrialRun<'d, 'r, 'a> {
     pair: &'d Pair,
     users: [User; 2],
     requests: [Request; 2],
-    before: Vec<Lines>,
+    before: Snapshot,
     first_call: usize,
     /// Whether the data could be brought into the state that the pair starts from.
     is_ready: bool,
@@ -51,10 +51,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         let mut run = Self::new(driver, pair)?;
         run.repeat(pair.start.repetitions())?;
         if pair.start.edits_rows() {
-            run.is_ready = match run.driver.database.edit_for(&pair.start) {
-                Some((server, sql)) => run.driver.execute(server, &sql)?,
-                None => false,
-            };
+            run.is_ready = run.driver.edit_rows(&pair.start)?;
         }
         if may_rewind && run.is_ready {
             let requests = run.driver.requests - requests_before;
@@ -122,7 +119,8 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         self.release();
         self.driver.settle(&self.pair.steps)?;
         self.attribute_calls();
-        self.trial.facts.extend(self.driver.facts(&self.before, self.first_call, false)?);
+        let changes = self.changes(false)?;
+        self.trial.facts.extend(changes);
         self.read()?;
         self.driver.end_trial(&mut self.trial);
         self.driver.totals.has_compared_data |= !self.trial.facts.is_empty();
@@ -146,13 +144,23 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         }
         let mut trial = self.trial.clone();
         trial.facts.retain(|it| it.subject.0 == FactKind::Read && !has_background);
-        trial.facts.extend(self.driver.facts(&self.before, self.first_call, true)?);
+        trial.facts.extend(self.changes(true)?);
         if has_background {
             self.trial.facts.clear();
             self.read()?;
             trial.facts.append(&mut self.trial.facts);
         }
         Ok(trial)
+    }
+
+    /// What the trial has changed so far. After a failed call, a service may rightly do without a
+    /// cache or count another attempt, so Redis is then left out.
+    fn changes(&mut self, is_thorough: bool) -> Result<Vec<Fact>, Halt> {
+        let mut facts = self.driver.facts(&self.before, self.first_call, is_thorough)?;
+        if !matches!(self.pair.kind, PairKind::Retry | PairKind::Redelivery) {
+            facts.extend(self.driver.database.key_changes(&self.before, &self.driver.ids));
+        }
+        Ok(facts)
     }
 
     /// A service that never reconnects would spoil further trials. Runs with faults report it.

@@ -1,4 +1,7 @@
-//! Lists the data that the steps write, but that no trial can compare.
+//! Finds the data that the steps write, but that no trial would compare.
+//!
+//! Some of it can be added to the comparison. The rest is listed as not tested, and makes the test
+//! inconclusive if it is all that a request writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,48 +9,141 @@ use splitbrain_check::show::visible::listed;
 use splitbrain_stack_model::collect::set_of;
 
 use crate::races::gaps::some_of;
+use crate::races::objects::is_login;
 use crate::races::step::{Step, Uncompared};
-use crate::races::tables::{ROWS_MAX, Table};
+use crate::races::tables::Table;
+use crate::run::phases::races::database::Database;
 use crate::run::phases::races::driver::Driver;
+use crate::run::result::Halt;
+
+/// Also compares the keys that nothing reads back, and the logs that requests base decisions on.
+pub(super) fn widen_comparison(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+    let Driver { run, steps, database, .. } = driver;
+    let races = &run.system.races;
+
+    let stores = unread_stores(steps).into_iter();
+    let keys = stores.filter(|(store, _)| matches!(store, Uncompared::Server(_)));
+    let patterns = keys.flat_map(|(_, names)| names).filter(|name| !races.ignores(name));
+    database.values.compare(patterns.collect());
+
+    let mut consulted = BTreeSet::new();
+    for step in steps.iter_mut() {
+        let is_consulted = |table: &&Table| {
+            table.is_log() && step.consulted.contains(&table.name) && !races.ignores(&table.name)
+        };
+        let logs = set_of(database.tables.iter().filter(is_consulted).map(|it| it.name.clone()));
+        step.writes |= !logs.is_empty();
+        consulted.extend(logs);
+    }
+    database.start_comparing(run, &consulted)?;
+    database.snapshot(run, false).map(drop)
+}
 
 pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     let Driver { run, steps, database, totals, .. } = driver;
-    let written = set_of(steps.iter().flat_map(|it| &it.footprint.written));
-    let skipped = database.tables.iter().filter(|it| {
-        let is_written = written.contains(&it.name) || it.is_sqlite() && it.rows.len() > ROWS_MAX;
-        !it.is_compared && is_written && !run.system.races.ignores(&it.name)
-    });
-    let (large, logs): (Vec<_>, Vec<_>) = skipped.partition(|it| it.rows.len() > ROWS_MAX);
-    for (tables, why) in [
-        (large, "tables with over 5,000 rows are not compared"),
-        (logs, "to compare a log or session table, add it to `include` under [races]"),
-    ] {
-        let names = listed(&Vec::from_iter(tables.iter().map(|it| &it.name)));
-        totals.not_tested.extend((!tables.is_empty()).then(|| format!("races in {names}: {why}")));
+    let (system, races) = (run.system, &run.system.races);
+
+    let written = set_of(steps.iter().flat_map(|step| &step.footprint.written));
+    let is_skipped = |table: &&Table| {
+        !table.is_compared && written.contains(&table.name) && !races.ignores(&table.name)
+    };
+    let skipped = database.tables.iter().filter(is_skipped);
+    for table in skipped.clone() {
+        let Some(error) = &table.journal_error else { continue };
+        totals.note_uncompared(format!(
+            "the large table {}, which could not be given a trigger: {error}",
+            table.name
+        ));
     }
-    for name in
-        run.system.races.unmatched(&Vec::from_iter(database.tables.iter().flat_map(Table::names)))
-    {
-        totals.notes.insert(format!("{name:?} under [races] matches no table or column"));
+    let logs = set_of(skipped.filter(|table| table.is_bookkeeping).map(|table| &table.name));
+    totals.not_tested.extend((!logs.is_empty()).then(|| {
+        format!(
+            "races in {}: to compare a log or session table, add it to `include` under [races]",
+            listed(&Vec::from_iter(logs))
+        )
+    }));
+
+    let tables = database.tables.iter().flat_map(Table::names);
+    let names = Vec::from_iter(tables.chain(written.into_iter().cloned()));
+    for name in races.unmatched_ignored(&names) {
+        totals.notes.insert(format!("{name:?} under [races] matches no table, column or key"));
     }
-    let unseen = steps.iter().filter(|step| {
-        step.writes
-            && step.has_succeeded
-            && step.facts.iter().all(Vec::is_empty)
-            && step.uncompared.is_empty()
-            && !step.commits_to_sqlite
-            && !database.tables.iter().any(|it| step.footprint.written.contains(&it.name))
-            && !steps.iter().any(|it| it.returns_json && it.observes(step))
-    });
-    let names = listed(&Vec::from_iter(set_of(unseen.map(|it| &it.name))));
-    let gap = format!(
-        "races in the data of {names}: it is not in a SQL database, and no request reads it back as JSON"
-    );
-    totals.not_tested.extend((!names.is_empty()).then_some(gap));
-    totals.not_tested.extend(uncompared_stores(steps));
+    for name in races.unmatched_included(&names) {
+        totals.note_uncompared(format!("{name:?} from `include` under [races]: no table matches"));
+    }
+
+    let mut reasons = BTreeMap::<_, BTreeSet<_>>::new();
+    for (position, step) in steps.iter().enumerate().filter(|(_, it)| !races.ignores(&it.name)) {
+        if let Some(reason) = why_uncompared(database, steps, position) {
+            reasons.entry(reason).or_default().insert(step.name.clone());
+        }
+    }
+    for (reason, requests) in reasons {
+        let sentence = format!("what {} writes: {reason}", some_of(requests.into_iter()));
+        match system.has_checks_beyond_sql() {
+            true => _ = totals.not_tested.insert(sentence),
+            false => totals.note_uncompared(sentence),
+        }
+    }
+
+    if totals.uncompared.is_empty() {
+        totals.not_tested.extend(uncompared_stores(database, steps));
+    }
     totals.not_tested.extend(unseen_commits(steps, &database.tables));
     let repeated = steps.iter().filter(|it| it.has_succeeded || it.expects_rejection());
     totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
+}
+
+/// Why nothing that a step writes is compared, and what would change that.
+fn why_uncompared(database: &Database, steps: &[Step], position: usize) -> Option<String> {
+    const IGNORE: &str = "or add the request to `ignore` under [races]";
+    let step = &steps[position];
+    let is_write = step.has_succeeded && (step.writes || step.writes_logs);
+    if !is_write || step.writes_ignored || is_compared(database, steps, step) {
+        return None;
+    }
+
+    // The result of a login or a logout is whether the user's later requests are accepted.
+    let tables = database.tables.iter().filter(|it| step.footprint.written.contains(&it.name));
+    let has_files = step.uncompared.keys().any(|store| !matches!(store, Uncompared::Server(_)));
+    let is_about_cookie = step.has_cookie_header && !has_files;
+    if is_login(steps, position) || is_about_cookie || tables.clone().any(Table::is_about_logins) {
+        return None;
+    }
+
+    let logs = set_of(tables.filter(|table| table.is_bookkeeping).map(|table| &table.name));
+    Some(match step.uncompared.keys().next() {
+        Some(Uncompared::Sqlite(path)) => {
+            format!("{path} could not be read. Turn off its encryption, {IGNORE}")
+        }
+        None if !logs.is_empty() => format!(
+            "{} looks like a log or a cache. Add it to `include` or `ignore` under [races]",
+            listed(&Vec::from_iter(logs))
+        ),
+        store => {
+            let place = match store {
+                Some(Uncompared::Server(server)) => format!("it is in {server}"),
+                Some(Uncompared::Files(service)) => format!("it is in the files of {service}"),
+                _ => "it is not in a database".into(),
+            };
+            format!("{place}, and no request reads it back as JSON. Add such a request, {IGNORE}")
+        }
+    })
+}
+
+fn is_compared(database: &Database, steps: &[Step], step: &Step) -> bool {
+    let written = &step.footprint.written;
+    let has_facts = step.facts.iter().any(|facts| !facts.is_empty());
+    let has_table = database.tables.iter().any(|it| it.is_compared && written.contains(&it.name));
+    let has_key = written.iter().any(|pattern| database.values.has_data(pattern));
+
+    // A read that makes no calls, such as a health check, cannot show what is on a server.
+    let has_server = step.uncompared.keys().any(|store| matches!(store, Uncompared::Server(_)));
+    let reads_back = |read: &Step| {
+        let reaches_server = read.footprint.conflicts_with(&step.footprint);
+        read.returns_json && read.observes(step) && (reaches_server || !has_server && step.writes)
+    };
+    has_facts || has_table || has_key || steps.iter().any(reads_back)
 }
 
 /// A trial cannot hold a commit to SQLite unless it uses a journal file.
@@ -63,17 +159,27 @@ fn unseen_commits(steps: &[Step], tables: &[Table]) -> Option<String> {
     writers.all(|step| !step.commits_to_sqlite).then(|| gap.into())
 }
 
-/// A sentence for each store with data that no trial compares.
-fn uncompared_stores(steps: &[Step]) -> Vec<String> {
+/// The stores without tables, each with the names that are written there and not read back.
+fn unread_stores(steps: &[Step]) -> BTreeMap<Uncompared, BTreeSet<String>> {
     let reads = steps.iter().filter(|step| step.returns_json && step.has_succeeded && !step.writes);
     let read = set_of(reads.flat_map(|step| &step.footprint.touched));
+
     let mut unread = BTreeMap::<_, BTreeSet<_>>::new();
     for (store, names) in steps.iter().filter(|step| step.writes).flat_map(|step| &step.uncompared)
     {
         for name in names.iter().filter(|name| !read.contains(name)) {
-            unread.entry(store).or_default().insert(name.clone());
+            unread.entry(store.clone()).or_default().insert(name.clone());
         }
     }
+    unread
+}
+
+/// A sentence for each store with data that no trial compares.
+fn uncompared_stores(database: &Database, steps: &[Step]) -> Vec<String> {
+    let mut unread = unread_stores(steps);
+    unread.values_mut().for_each(|names| names.retain(|name| !database.values.has_data(name)));
+    unread.retain(|_, names| !names.is_empty());
+
     let sentences = unread.into_iter().map(|(store, mut names)| match store {
         Uncompared::Server(server) => {
             names.remove("");
@@ -84,10 +190,7 @@ fn uncompared_stores(steps: &[Step]) -> Vec<String> {
         Uncompared::Files(service) => {
             format!("races in the files of {service}: no request reads them back as JSON")
         }
-        Uncompared::Sqlite(path) => format!(
-            "races in the tables of {path}: they are only compared if the machine's `sqlite` key \
-             names that file, and the sqlite3 command is installed"
-        ),
+        Uncompared::Sqlite(path) => format!("races in {path}: its tables could not be read"),
     });
     sentences.collect()
 }

@@ -30,6 +30,12 @@ pub(super) fn describe(
     step.footprint.touched.extend(touched);
     step.footprint.written.extend(written);
     step.calls = calls.len();
+    for call in calls.iter().filter(|call| is_write(call)) {
+        let is_read = |read: &&Call| !is_write(read) && target(read) == target(call);
+        step.consulted.extend(calls.iter().any(is_read).then(|| target(call).into()));
+        step.writes_ignored |= system.races.ignores(&call.kind.signature.to_string());
+    }
+    step.writes_ignored |= step.footprint.written.iter().any(|name| system.races.ignores(name));
     for call in calls.iter().filter(|call| is_write(call) || call.class == CallClass::Opaque) {
         if let Some(store) = uncompared_store(system, database, call) {
             step.uncompared.entry(store).or_default().insert(target(call).into());
@@ -105,7 +111,7 @@ pub(super) fn describe_resources(driver: &mut Driver<'_, '_>, position: usize, i
 /// The store that a write goes to, unless the trials compare it directly.
 fn uncompared_store(system: &System, database: &Database, call: &Call) -> Option<Uncompared> {
     let server = system.program(call.to);
-    let has_tables = database.tables.iter().any(|table| table.database == call.kind.to);
+    let has_tables = database.tables.iter().any(|table| table.location.host == call.to);
     if call.is_sqlite_commit() {
         (!has_tables).then(|| Uncompared::Sqlite(call.resource.name().into()))
     } else if call.is_file_operation() {

@@ -1,0 +1,119 @@
+//! Compares the Redis keys that requests write, but that no request reads back.
+//!
+//! A key that expires is a cache, a lock or a session, and a stream is a queue. Those may rightly
+//! differ between two trials, so only the other keys count as data.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use serde_json::Value;
+use splitbrain_stack_model::ids::HostId;
+
+use super::ask;
+use crate::races::facts::{Fact, FactKind, Ids, Row};
+use crate::record::Call;
+use crate::record::footprint::{is_write, target};
+use crate::run::coordinator::Run;
+use crate::run::result::Halt;
+
+/// Prints a line of JSON for each key with data. Its arguments are the database, the keys, and the
+/// members to read from a collection that is too large to read in full.
+const READ: &str = include_str!("values.lua");
+/// Longer arguments are values rather than members.
+const MEMBER_MAX: usize = 200;
+
+/// The pattern of a key's name, its server and database, and the name itself.
+type Key = (String, (HostId, String), String);
+pub(in crate::run::phases::races) type ValuesSnapshot = Rc<BTreeMap<Key, Row>>;
+
+#[derive(Default)]
+pub(in crate::run::phases::races) struct Values {
+    /// The patterns of the keys to compare.
+    compared: BTreeSet<String>,
+    /// Every key that a request has written to, and the arguments of those writes.
+    written: BTreeMap<Key, BTreeSet<String>>,
+    /// The keys that may have changed since the last snapshot.
+    stale: BTreeSet<Key>,
+    current: ValuesSnapshot,
+}
+
+impl Values {
+    pub(in crate::run::phases::races) fn add(&mut self, call: &Call, database: String) {
+        if !is_write(call) {
+            return;
+        }
+
+        let key = (target(call).into(), (call.to, database), call.resource.name().into());
+        if call.parent.is_some() || self.written.contains_key(&key) {
+            let members = call.payload.iter().filter(|member| member.len() <= MEMBER_MAX);
+            self.written.entry(key.clone()).or_default().extend(members.cloned());
+            self.stale.insert(key);
+        }
+    }
+
+    pub(in crate::run::phases::races) fn compare(&mut self, patterns: BTreeSet<String>) {
+        self.compared = patterns;
+        self.expect_changes();
+    }
+
+    /// Makes the next snapshot read every key again.
+    pub(in crate::run::phases::races) fn expect_changes(&mut self) {
+        let keys = self.written.keys().filter(|(pattern, ..)| self.compared.contains(pattern));
+        self.stale.extend(keys.cloned());
+    }
+
+    /// Whether a key with this pattern held data at the last snapshot.
+    pub(in crate::run::phases::races) fn has_data(&self, pattern: &str) -> bool {
+        self.current.keys().any(|(own, ..)| own == pattern)
+    }
+
+    pub(in crate::run::phases::races) fn snapshot(
+        &mut self,
+        run: &mut Run<'_>,
+    ) -> Result<ValuesSnapshot, Halt> {
+        let mut by_database = BTreeMap::<_, Vec<_>>::new();
+        for key in std::mem::take(&mut self.stale) {
+            if self.compared.contains(&key.0) {
+                by_database.entry(key.1.clone()).or_default().push(key);
+            }
+        }
+
+        for ((server, database), keys) in by_database {
+            let wanted = Vec::from_iter(keys.iter().map(|key| (&key.2, &self.written[key])));
+            let wanted = serde_json::to_string(&wanted).expect("strings are valid JSON");
+            let reply = ask(run, server, &["EVAL", READ, "0", &database, &wanted])?;
+
+            let current = Rc::make_mut(&mut self.current);
+            keys.iter().for_each(|key| _ = current.remove(key));
+            for line in reply.lines().filter_map(|line| serde_json::from_str(line).ok()) {
+                let (index, row): (usize, Row) = line;
+                current.extend(keys.get(index).map(|key| (key.clone(), row)));
+            }
+        }
+        Ok(Rc::clone(&self.current))
+    }
+
+    /// What has happened to the keys between a snapshot and the latest one.
+    pub(in crate::run::phases::races) fn changes(
+        &self,
+        before: &ValuesSnapshot,
+        ids: &Ids,
+    ) -> Vec<Fact> {
+        let (mut facts, missing) = (Vec::new(), Row::from_iter([("exists".into(), false.into())]));
+        for key @ (pattern, _, name) in
+            BTreeSet::from_iter(before.keys().chain(self.current.keys()))
+        {
+            let rows = [before, &self.current].map(|all| all.get(key).unwrap_or(&missing));
+            if rows[0] == rows[1] {
+                continue;
+            }
+
+            let name = Row::from_iter([("key".into(), Value::from(name.as_str()))]);
+            facts.extend(Fact::update(pattern, &name, rows, ids).map(|mut fact| {
+                fact.subject.0 = FactKind::Key;
+                fact
+            }));
+        }
+        facts
+    }
+}
