@@ -13,7 +13,6 @@ use super::{SPLITBRAIN, folder};
 
 const TRIALS: &str = "sim system.toml --only-races";
 const FAULT_FREE: &str = "sim system.toml --seed 0";
-const STRICT: &str = "[races]\nstrict = true";
 
 /// A race's request, finding and pattern.
 pub(super) type Race<'a> = [&'a str; 3];
@@ -57,9 +56,9 @@ pub(super) fn check_races(here: &Path, words: &str, status: i32, expected: &[Rac
     verdict
 }
 
-fn check_broken_and_fixed(name: &str, words: &str, status: i32, expected: &[Race<'_>]) {
+fn check_broken_and_fixed(name: &str, words: &str, expected: &[Race<'_>]) {
     let here = system(name, name, "");
-    check_races(&here, words, status, expected);
+    check_races(&here, words, 1, expected);
     fix(&here);
     check_races(&here, words, 0, &[]);
 }
@@ -97,7 +96,7 @@ fn conflicting_writes_are_reported_and_a_new_error_fails_the_test() {
         ["POST /like", "RACE-DATA", "lost update"],
         ["POST /invoice", "RACE-DATA", "check then insert"],
     ];
-    check_broken_and_fixed("conflicts", TRIALS, 1, &races);
+    check_broken_and_fixed("conflicts", TRIALS, &races);
 }
 
 #[test]
@@ -107,17 +106,12 @@ fn limits_that_the_request_list_never_reaches_are_tested() {
         ["POST /buy", "RACE-DATA", "check then act"],
         ["POST /borrow", "RACE-DATA", "write skew"],
     ];
-    check_broken_and_fixed("limits", TRIALS, 0, &races);
+    check_broken_and_fixed("limits", TRIALS, &races);
 }
 
 #[test]
 fn limits_that_all_users_share_are_tested() {
-    check_broken_and_fixed(
-        "shared-limit",
-        TRIALS,
-        0,
-        &[["POST /enrol", "RACE-DATA", "write skew"]],
-    );
+    check_broken_and_fixed("shared-limit", TRIALS, &[["POST /enrol", "RACE-DATA", "write skew"]]);
 }
 
 #[test]
@@ -126,12 +120,12 @@ fn an_early_job_and_a_stale_cache_are_reported() {
         ["POST /export", "RACE-DATA", "job before commit"],
         ["GET /page/*", "RACE-DATA", "stale cache"],
     ];
-    check_broken_and_fixed("redis", TRIALS, 0, &races);
+    check_broken_and_fixed("redis", TRIALS, &races);
 }
 
 #[test]
 fn timers_on_two_instances_pick_up_the_same_work() {
-    check_broken_and_fixed("timers", TRIALS, 0, &[["POST /remind", "RACE-DATA", "unclaimed work"]]);
+    check_broken_and_fixed("timers", TRIALS, &[["POST /remind", "RACE-DATA", "unclaimed work"]]);
 }
 
 #[test]
@@ -140,7 +134,7 @@ fn a_lagging_replica_and_a_partial_write_are_reported() {
         ["POST /note", "RACE-DATA", "stale replica"],
         ["POST /team", "RACE-RETRY", "partial write"],
     ];
-    check_broken_and_fixed("lag-and-retry", TRIALS, 0, &races);
+    check_broken_and_fixed("lag-and-retry", TRIALS, &races);
 }
 
 #[test]
@@ -149,7 +143,7 @@ fn webhooks_arrive_early_and_twice() {
         ["POST /pay", "RACE-DATA", "webhook before commit"],
         ["POST /refunded", "RACE-RETRY", "repeated webhook"],
     ];
-    check_broken_and_fixed("webhooks", TRIALS, 0, &races);
+    check_broken_and_fixed("webhooks", TRIALS, &races);
 }
 
 #[test]
@@ -178,7 +172,7 @@ fn a_webhook_that_is_never_accepted_makes_the_test_inconclusive() {
 #[test]
 fn the_requests_of_a_client_program_are_paired() {
     let races = [["POST /signup", "RACE-ERROR", "check then insert"]];
-    check_broken_and_fixed("program", TRIALS, 1, &races);
+    check_broken_and_fixed("program", TRIALS, &races);
 }
 
 #[test]
@@ -187,12 +181,12 @@ fn errors_and_duplicates_in_the_fault_free_run_are_reported() {
         ["POST /signup", "RACE-ERROR", "check then insert"],
         ["POST /subscribe", "RACE-DATA", "check then insert"],
     ];
-    check_broken_and_fixed("contended", FAULT_FREE, 1, &races);
+    check_broken_and_fixed("contended", FAULT_FREE, &races);
 }
 
 #[test]
 fn clean_rejections_and_serial_bugs_pass_and_exactly_once_ignores_the_trials() {
-    let here = system("none", "no-races", STRICT);
+    let here = system("none", "no-races", "");
     check(&here, TRIALS, 0, &["✓", "checks charged-once", "compared with serial runs"]);
 }
 
@@ -210,22 +204,22 @@ fn a_check_that_fails_only_on_overlap_fails_the_test() {
 
 #[test]
 fn an_ignored_table_is_not_compared() {
-    let here = system("ignore", "subscribe", &format!("{STRICT}\nignore = ['subscribers']"));
+    let here = system("ignore", "subscribe", "[races]\nignore = ['subscribers']");
     check_races(&here, TRIALS, 0, &[]);
 }
 
 #[test]
-fn a_race_in_an_async_service_is_reported_but_passes_by_default() {
-    let here = system("node", "node", "");
-    let text = check(&here, TRIALS, 0, &["found 1 race", "lost update", "set strict = true"]);
+fn a_race_in_an_async_service_is_reported_even_if_the_test_is_not_strict() {
+    let here = system("node", "node", "[races]\nstrict = false");
+    let text = check(&here, TRIALS, 0, &["found 1 race", "lost update"]);
     assert!(!text.contains("FOR UPDATE"), "a race in Redis gets advice for SQL: {text}");
     fix(&here);
     check_races(&here, TRIALS, 0, &[]);
 }
 
 #[test]
-fn a_strict_test_fails_the_same_way_twice_unless_the_trials_are_off() {
-    let here = system("strict", "node", STRICT);
+fn a_race_fails_the_same_way_twice_unless_the_trials_are_off() {
+    let here = system("strict", "node", "");
     let races = [["POST /votes/*", "RACE-DATA", "lost update"]];
     let first = check_races(&here, TRIALS, 1, &races);
     fs::remove_dir_all(here.join(".splitbrain")).unwrap();
@@ -241,7 +235,7 @@ fn a_race_is_accepted_only_at_the_named_request() {
         at = "POST /votes/*"
         reason = "Counts are approximate."
     "#;
-    let here = system("accepted", "node", &format!("{STRICT}{accepted}"));
+    let here = system("accepted", "node", accepted);
     check(&here, TRIALS, 0, &["votes (RACE-DATA): Counts are approximate."]);
     edit(&here, "system.toml", "POST /votes/*", "POST /other");
     check(&here, TRIALS, 1, &["RACE-DATA"]);

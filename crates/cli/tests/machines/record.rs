@@ -16,8 +16,6 @@ db = "postgres"
 web = { run = "python3 app.py", env = { DATABASE_URL = "{db}" } }
 [setup]
 schema = "psql {db} -f schema.sql"
-[races]
-strict = true
 "#;
 /// Both guesses are wrong here: a handle must be unique, and a title must not be.
 const SCHEMA: &str = "

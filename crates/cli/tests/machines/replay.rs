@@ -103,7 +103,7 @@ fn a_race_stops_only_in_the_trial_that_its_report_shows() {
 fn a_race_that_is_kept_follows_its_request_until_that_is_removed() {
     let here = failed_race("kept-race");
     check(&here, "replay --keep twice", 0, &["fails with RACE-DATA"]);
-    let system = read(here.join("system.toml")).replace("strict = true", "");
+    let system = read(here.join("system.toml")) + "[races]\nstrict = false\n";
     // A race that first happened by chance may now only happen in a trial.
     let mut kept: Value =
         serde_json::from_str(&read(here.join("system.regressions/twice.json"))).unwrap();

@@ -9,7 +9,6 @@ use super::stack::{ROOT, check, read, write};
 
 const TRIALS: &str = "sim system.toml --only-races";
 const CLUB: &str = r#"
-    races.strict = true
     env.FIXED = "0"
     test.pool-size = 3
 
@@ -147,12 +146,13 @@ fn a_race_in_a_file_is_shown_with_its_write() {
 }
 
 #[test]
-fn stores_that_were_not_compared_are_listed() {
-    let requests = r#"{ post = "{app}/vote/{unique}" }, { post = "{app}/rsvp", json.name = "a" }"#;
-    let here = club("gaps", "", requests);
-    edit(&here, "system.toml", "sqlite = \"{data}/club.db\"", "");
-    let gaps = ["races in the files of app", "the tables of {data}/club.db", "your data: the file"];
-    check(&here, &format!("{TRIALS} --verbose"), 0, &gaps);
+fn a_file_that_nothing_reads_back_is_inconclusive_unless_a_check_may_judge_it() {
+    let here = club("gaps", "", r#"{ post = "{app}/vote/{unique}" }"#);
+    check(&here, TRIALS, 2, &["what POST /vote/* writes: it is in the files of app"]);
+
+    edit(&here, "system.toml", "env.FIXED", "checks.up = 'curl -s {app}/votes/a'\nenv.FIXED");
+    fix(&here);
+    check(&here, &format!("{TRIALS} --verbose"), 0, &["not tested what POST /vote/* writes"]);
 }
 
 #[test]
