@@ -47,7 +47,7 @@ def redis(*words):
 
 
 def seed(rows):
-    """The tickets get this many rows, and the other tables at most 2,000."""
+    """The tickets get this many rows, and the other tables 2,000, or $OTHER_ROWS."""
     db = connect()
     serial = "serial" if URL.scheme else "integer"
     for statement in [
@@ -74,7 +74,7 @@ def seed(rows):
         tables = ", ".join(f"digits d{place}" for place in places)
         return f"(select {number} as n from {tables}) numbers where n < {count}"
 
-    others = numbers(min(rows, 2000))
+    others = numbers(int(os.environ.get("OTHER_ROWS", min(rows, 2000))))
     sql(db, f"insert into tickets (holder) select n + 5000000 from {numbers(rows)}")
     sql(db, f"insert into shows select n, 500, 500 from {others}")
     sql(db, f"insert into visits select 0, 'regular' from {others}")

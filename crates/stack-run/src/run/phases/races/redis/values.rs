@@ -19,8 +19,6 @@ use crate::run::result::Halt;
 /// Prints a line of JSON for each key with data. Its arguments are the database, the keys, and the
 /// members to read from a collection that is too large to read in full.
 const READ: &str = include_str!("values.lua");
-/// Longer arguments are values rather than members.
-const MEMBER_MAX: usize = 200;
 
 /// The pattern of a key's name, its server and database, and the name itself.
 type Key = (String, (HostId, String), String);
@@ -30,7 +28,7 @@ pub(in crate::run::phases::races) type ValuesSnapshot = Rc<BTreeMap<Key, Row>>;
 pub(in crate::run::phases::races) struct Values {
     /// The patterns of the keys to compare.
     compared: BTreeSet<String>,
-    /// Every key that a request has written to, and the arguments of those writes.
+    /// Every key that a request has written to, and the members that those writes name.
     written: BTreeMap<Key, BTreeSet<String>>,
     /// The keys that may have changed since the last snapshot.
     stale: BTreeSet<Key>,
@@ -45,8 +43,7 @@ impl Values {
 
         let key = (target(call).into(), (call.to, database), call.resource.name().into());
         if call.parent.is_some() || self.written.contains_key(&key) {
-            let members = call.payload.iter().filter(|member| member.len() <= MEMBER_MAX);
-            self.written.entry(key.clone()).or_default().extend(members.cloned());
+            self.written.entry(key.clone()).or_default().extend(members(call));
             self.stale.insert(key);
         }
     }
@@ -115,5 +112,16 @@ impl Values {
             }));
         }
         facts
+    }
+}
+
+/// The arguments of a write that name members of a hash, set or sorted set.
+fn members(call: &Call) -> Vec<String> {
+    let arguments = call.payload.iter().cloned();
+    match &*call.kind.signature.verb {
+        "HSET" | "HMSET" | "HSETNX" | "HINCRBY" | "HINCRBYFLOAT" => arguments.step_by(2).collect(),
+        "ZADD" | "ZINCRBY" => arguments.rev().step_by(2).collect(),
+        "HDEL" | "SADD" | "SREM" | "ZREM" => arguments.collect(),
+        _ => Vec::new(),
     }
 }
