@@ -189,6 +189,8 @@ pub(crate) enum Command {
         #[command(flatten)]
         words: Words<replay::Replay>,
         #[command(flatten)]
+        consent: commands::Consent,
+        #[command(flatten)]
         system: options::replay::SystemReplay,
         #[command(flatten)]
         incident: commands::IncidentReplay,

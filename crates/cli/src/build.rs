@@ -7,6 +7,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use splitbrain_builder::{Program, current_name};
 use splitbrain_lab::write_out;
+use splitbrain_runner::outputs::{self, Kind};
 
 use crate::{catalog, compiled};
 
@@ -30,6 +31,8 @@ pub(crate) fn build(options: &Build) -> Result<u8> {
     let name = PathBuf::from(options.node.replace('/', "-"));
     let file = options.out.as_ref().map_or_else(|| PathBuf::from(".").join(&name), PathBuf::clone);
     let file = if file.is_dir() && options.out.is_some() { file.join(name) } else { file };
+    outputs::check(&file, &[&std::env::current_exe()?], Some(Kind::Executable))?;
+
     let program = match (options.queue, options.maelstrom) {
         (true, _) => Program::with_queue(&node),
         (_, true) => Program::for_maelstrom(&catalog::find(&current_name(&node.name, None))?),

@@ -1,9 +1,13 @@
 //! `splitbrain check`, `convert` and `view`: what every build of the program can do of them.
 
+use std::path::PathBuf;
+
 use anyhow::{Context, Result, bail};
 use clap::{Args, Command, FromArgMatches};
 use splitbrain_course::commands as course;
 use splitbrain_formats::run_formats::{self, RunFormat};
+use splitbrain_lab::runs;
+use splitbrain_runner::outputs::{self, Kind};
 use splitbrain_viewer::View;
 
 use crate::lab::LAB;
@@ -32,6 +36,10 @@ pub(crate) fn check(options: &Check) -> Result<u8> {
             bail!("--out takes only one history; check the others separately");
         }
     }
+    if let Some(out) = &options.out {
+        let inputs = Vec::from_iter(files.iter().map(PathBuf::as_path));
+        outputs::check(out, &inputs, Some(Kind::Report))?;
+    }
     // Otherwise the user would wait minutes to learn that there is no such file.
     for file in files.iter().filter(|file| cfg!(not(feature = "whole")) && *file != "-") {
         file.metadata().with_context(|| format!("failed to read {}", file.display()))?;
@@ -52,6 +60,15 @@ pub(crate) fn view(options: &View) -> Result<u8> {
 /// Writes a run or a history in another format.
 pub(crate) fn convert(options: &Convert) -> Result<u8> {
     let out = options.out.as_deref();
+    if let Some(out) = out {
+        let run = runs::find(runs::RUNS.as_ref(), &options.file.to_string_lossy());
+        // A bug report is read from beside the file that names its run.
+        let report = options.file.with_file_name("bug-report.md");
+        let report = matches!(options.to, To::BugReport).then_some(&*report);
+        let inputs = [Some(&*options.file), run.as_deref().ok(), report];
+        outputs::check(out, &Vec::from_iter(inputs.into_iter().flatten()), None)?;
+    }
+
     match options.to {
         To::BugReport => run_formats::export_bug_report(&options.file, out),
         To::Run(to) => run_formats::convert(&options.file, to, out),

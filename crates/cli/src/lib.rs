@@ -54,6 +54,8 @@ mod page;
 mod processes;
 mod project_hint;
 #[cfg(feature = "whole")]
+mod received;
+#[cfg(feature = "whole")]
 mod serve;
 #[cfg(feature = "whole")]
 mod stack;
@@ -187,7 +189,10 @@ fn meant(error: &clap::Error, words: &[String]) -> Option<String> {
 fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
     let beside = |run: &_| splitbrain_viewer::beside(run, LAB);
     match cli.command {
-        None if course::in_lab() => course::watch(None, beside),
+        None if course::in_lab() => {
+            course::approve_lab(course::Consent::default())?;
+            course::watch(None, beside)
+        }
         None => {
             write_out(WELCOME)?;
             Ok(0)
@@ -222,8 +227,8 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Test(options)) => whole!(test::test(&options), options),
         Some(Command::Check(options)) => histories::check(&options),
         Some(Command::Convert(options)) => histories::convert(&options),
-        Some(Command::Replay { words, system, incident }) => {
-            replay::replay(words.0, system, incident, library)
+        Some(Command::Replay { words, consent, system, incident }) => {
+            replay::replay(words.0, consent, system, incident, library)
         }
         Some(Command::System(options)) => whole!(stack::test(&options), options),
         Some(Command::Shift(command)) => course::run_shift_command(command, beside),

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
 use splitbrain_builder::current_name;
-use splitbrain_course::commands as course;
+use splitbrain_course::commands::{self as course, Consent};
 use splitbrain_formats::kept::{Kept, about_from_verdict, is_of_a_program};
 use splitbrain_judges::show::visible::wrapped;
 use splitbrain_lab::{
@@ -27,6 +27,7 @@ use crate::options::stack::is_system_file;
 /// Replays a kept run, event by event.
 pub(crate) fn replay(
     mut words: Vec<String>,
+    consent: Consent,
     mut system: SystemReplay,
     incident: course::IncidentReplay,
     library: &dyn NodeLibrary,
@@ -51,28 +52,34 @@ pub(crate) fn replay(
             !has_other_options && system == SystemReplay::default(),
             "the options for an incident are --without, --original, --drill and --json"
         );
+        course::approve_lab(consent)?;
         return course::replay_incident(name, incident, !options.is_empty());
     }
     ensure!(
         incident == course::IncidentReplay::default(),
         "--without, --original and --drill need an incident, as in 'splitbrain replay shop-billed'. Check its name with 'splitbrain progress'"
     );
-    of_a_saved_run(&words, system, library)
+    of_a_saved_run(&words, consent, system, library)
 }
 
-fn of_a_saved_run(words: &[String], system: SystemReplay, library: &dyn NodeLibrary) -> Result<u8> {
+fn of_a_saved_run(
+    words: &[String],
+    consent: Consent,
+    system: SystemReplay,
+    library: &dyn NodeLibrary,
+) -> Result<u8> {
     let Command::Replay(options) = Command::parse(words)? else {
         unreachable!("missing node name")
     };
     let (file, folder) = match options.saved()? {
         Saved::Events(folder) if is_of_a_system(&folder) => {
-            return of_a_system(&folder, &options, system);
+            return of_a_system(&folder, &options, consent, system);
         }
         Saved::Recipe(file, _)
             if !is_recording(&file)
                 && (file.extension().is_some_and(|it| it == "md") || is_system_recipe(&file)) =>
         {
-            return of_a_system(&file, &options, system);
+            return of_a_system(&file, &options, consent, system);
         }
         _ if system != SystemReplay::default() => {
             bail!(
@@ -92,6 +99,9 @@ fn of_a_saved_run(words: &[String], system: SystemReplay, library: &dyn NodeLibr
     if !is_of_a_program(&recipe) {
         recipe.program = current_name(&recipe.program, Some(&recipe.workload));
     }
+    if course::is_exercise_here(&recipe.program) {
+        course::approve_lab(consent)?;
+    }
     let of_an_exercise = match &options.out {
         Some(out) if course::rerun(&recipe, out)? => {
             Some(u8::from(!Kept::read(out)?.findings.is_empty()))
@@ -101,7 +111,9 @@ fn of_a_saved_run(words: &[String], system: SystemReplay, library: &dyn NodeLibr
     };
     match of_an_exercise {
         Some(status) => Ok(status),
-        None if is_of_a_program(&recipe) => of_a_program(&recipe, folder.as_deref(), &options),
+        None if is_of_a_program(&recipe) => {
+            of_a_program(&recipe, folder.as_deref(), &options, consent)
+        }
         None => nodes::run(&recipe.program, Job::Short, words, library),
     }
 }
@@ -139,13 +151,13 @@ fn is_system_recipe(file: &Path) -> bool {
 }
 
 /// Replays a `system.toml` run from its directory, recipe or bug report.
-fn of_a_system(run: &Path, options: &Replay, system: SystemReplay) -> Result<u8> {
+fn of_a_system(run: &Path, options: &Replay, consent: Consent, system: SystemReplay) -> Result<u8> {
     if options.shrink || options.found || options.out.is_some() {
         bail!(
             "--shrink, --found and --out do not apply to system.toml runs, which are already shrunk when saved"
         );
     }
-    whole!(crate::stack::replay(run, options, system), (run, system))
+    whole!(crate::stack::replay(run, options, consent, system), (run, consent, system))
 }
 
 /// Whether a server has made this file. Its beginning is the same in all versions.
@@ -163,13 +175,19 @@ fn recording(file: &Path, options: &Replay) -> Result<u8> {
 }
 
 /// Repeats the run of a program in another language.
-fn of_a_program(recipe: &Recipe, folder: Option<&Path>, options: &Replay) -> Result<u8> {
+fn of_a_program(
+    recipe: &Recipe,
+    folder: Option<&Path>,
+    options: &Replay,
+    consent: Consent,
+) -> Result<u8> {
     whole!(
         {
+            crate::received::approve_program(recipe, consent)?;
             let mut program = nodes::program(&recipe.program);
             program.subject = Some(crate::test::subject_of(recipe)?);
             Ok(options.repeat(recipe, folder, &program)?)
         },
-        (recipe, folder, options)
+        (recipe, folder, options, consent)
     )
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use splitbrain_builder::Program;
 use splitbrain_core::Validity;
-use splitbrain_course::commands::build_service;
+use splitbrain_course::commands::{Code, Consent, build_service};
 use splitbrain_interrupt::Interrupt;
 use splitbrain_runner::replay::Replay;
 use splitbrain_stack::campaign::{self, Request};
@@ -16,11 +16,11 @@ use splitbrain_stack::{
 };
 use splitbrain_stack_init::{ClientOptions, ClientSource, Programs};
 
-use crate::compiled;
 use crate::nodes::QUEUE;
 use crate::options::init::NewClient;
 use crate::options::replay::SystemReplay;
 use crate::options::stack::{Campaign, Common, Stack, is_compose_file};
+use crate::{compiled, received};
 
 /// The most seeds that `sim` uses without an option.
 const SEEDS: std::ops::Range<u64> = 0..40;
@@ -61,6 +61,7 @@ fn test_compose(mut options: Options) -> Result<u8> {
         is_listed,
         "{file} does not use {name}; run 'splitbrain sim {file}', or set `compose` in it"
     );
+    Code::system(&options.file).remember();
     splitbrain_stack::test(&options, Interrupt::on_signals()?.flag())
 }
 
@@ -73,6 +74,12 @@ fn add_client(file: &Path, programs: &Programs, options: ClientOptions) -> Resul
 }
 
 pub(crate) fn test(asked: &Stack) -> Result<u8> {
+    let file = match asked {
+        Stack::Sim { common, .. } | Stack::Chaos { common, .. } => &common.file,
+        Stack::Campaign(campaign) => &campaign.file,
+    };
+    Code::system(file).remember();
+
     if let Stack::Campaign(asked) = asked {
         return run_campaign(asked);
     }
@@ -92,7 +99,12 @@ pub(crate) fn test(asked: &Stack) -> Result<u8> {
     splitbrain_stack::test(&options, Interrupt::on_signals()?.flag())
 }
 
-pub(crate) fn replay(run: &Path, options: &Replay, asked: SystemReplay) -> Result<u8> {
+pub(crate) fn replay(
+    run: &Path,
+    options: &Replay,
+    consent: Consent,
+    asked: SystemReplay,
+) -> Result<u8> {
     let action = match asked {
         SystemReplay { at: Some(step), command, .. } => ReplayAction::Pause { step, command },
         SystemReplay { keep: Some(name), .. } => ReplayAction::Keep { name },
@@ -100,8 +112,14 @@ pub(crate) fn replay(run: &Path, options: &Replay, asked: SystemReplay) -> Resul
         SystemReplay { watch: true, .. } => ReplayAction::Watch,
         _ => ReplayAction::Test,
     };
-    let options =
-        ReplayOptions { action, rows: options.events, json: options.json, build: &build_service };
+    let options = ReplayOptions {
+        action,
+        rows: options.events,
+        json: options.json,
+        is_own: &received::is_own_system,
+        ask: &|file| received::ask_about_system(file, consent),
+        build: &|file| build_service(file, consent),
+    };
     splitbrain_stack::replay(run, &options, Interrupt::on_signals()?.flag())
 }
 

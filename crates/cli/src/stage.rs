@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use clap::Args;
 use serde_json::{Value, json};
-use splitbrain_runner::read_text;
+use splitbrain_course::commands as course;
+use splitbrain_runner::{outputs, read_text};
 use splitbrain_viewer::pieces::Piece;
 
 use crate::node_library::NodeLibrary;
@@ -25,6 +26,8 @@ pub(crate) struct Stage {
 
 /// Writes the film of an order.
 pub(crate) fn stage(options: &Stage, library: &dyn NodeLibrary) -> Result<u8> {
+    outputs::check(&options.film, &[&options.order], None)?;
+
     let (text, mut file) = (read_text(&options.order)?, &options.order);
     let order: Value = match serde_json::from_str(&text) {
         Ok(order) => order,
@@ -41,7 +44,8 @@ pub(crate) fn stage(options: &Stage, library: &dyn NodeLibrary) -> Result<u8> {
     let words =
         ["play".into(), file.display().to_string(), format!("--film={}", options.film.display())];
     if options.exercise {
-        return splitbrain_course::commands::run_exercise(node, &words).map(|()| 0);
+        course::approve_lab(course::Consent::default())?;
+        return course::run_exercise(node, &words).map(|()| 0);
     }
     nodes::run(node, Job::Steps, &words, library)
 }

@@ -50,6 +50,7 @@ pub(crate) fn test(options: &Test) -> Result<u8> {
     {
         nodes::for_maelstrom(&name.to_string_lossy())?;
     }
+    crate::received::remember_program(&options.bin, &options.args);
     if let Some(name) = &options.exercise {
         return exercise::exercise(options, name);
     }

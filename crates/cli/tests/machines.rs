@@ -42,10 +42,16 @@ mod mail;
 mod network;
 #[path = "machines/node_lines.rs"]
 mod node_lines;
+#[path = "machines/outside_servers.rs"]
+mod outside_servers;
 #[path = "machines/python_lines.rs"]
 mod python_lines;
 #[path = "machines/races.rs"]
 mod races;
+#[path = "machines/real_files.rs"]
+mod real_files;
+#[path = "machines/received.rs"]
+mod received;
 #[path = "machines/record.rs"]
 mod record;
 #[path = "machines/replay.rs"]
@@ -154,9 +160,18 @@ fn shrinking_keeps_the_nodes_that_a_program_needs() {
 
 #[test]
 fn a_program_that_does_not_repeat_itself_is_judged_and_told_so() {
-    let (status, text) = told(&mut command(&folder("real"), &format!("{TEST} --simulate"), "real"));
+    let here = folder("real");
+    let mut counter = std::fs::File::create(here.join("counter")).unwrap();
+    let (status, text) = std::thread::scope(|scope| {
+        let test = scope.spawn(|| told(&mut command(&here, &format!("{TEST} --simulate"), "real")));
+        while !test.is_finished() {
+            std::io::Write::write_all(&mut counter, b"x").unwrap();
+            #[expect(clippy::disallowed_methods, reason = "the test waits for a real process")]
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        test.join().unwrap()
+    });
     assert!(status == 0 && text.contains("is not deterministic"), "{text}");
-    assert!(text.contains("is a real file"), "{text}");
 }
 
 #[test]

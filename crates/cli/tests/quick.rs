@@ -3,5 +3,6 @@
 mod bad_input;
 mod histories;
 mod layouts;
+mod outputs;
 mod released;
 mod trace_files;

@@ -70,6 +70,7 @@ mod store_servers;
 mod swap;
 mod tap;
 mod texts;
+mod trust;
 mod watch;
 
 use std::collections::BTreeSet;
@@ -122,6 +123,7 @@ pub use store_servers::{built_store, is_store, serve_store};
 pub use store_servers::{store_can_change_members, store_cluster_size};
 #[doc(hidden)] // for the program and the gate
 pub use tap::{TAP, pinged_program, serve_tap};
+pub use trust::{Code, Consent};
 pub use watch::{OpenPage, watch};
 
 /// The default folder of `init`.
@@ -248,12 +250,32 @@ pub fn rerun(recipe: &Recipe, run: &Path) -> Result<bool> {
     Rerun::new(&lab, folder)?.rerun_in(recipe, run).map(|()| true)
 }
 
+/// Asks before a saved run or the viewer starts the code in someone else's lab directory.
+pub fn approve_lab(consent: Consent) -> Result<()> {
+    let Ok(root) = Lab::folder_here() else { return Ok(()) };
+    if Code::lab(&root).is_known() {
+        return Ok(());
+    }
+
+    let risk = "this compiles and runs the code in a lab that you have not worked in\n  \
+                It has no sandbox, so it can access your files and the network:";
+    let remedy = "run 'splitbrain check' there once, or replay with\n  --trust";
+    consent.ask_with_remedy(risk, &[root.display().to_string()], remedy)
+}
+
+/// Whether a recipe names an exercise or step of the lab around the current directory.
+pub fn is_exercise_here(name: &str) -> bool {
+    matches!(program_here(name), Ok(Some(_)))
+}
+
 /// Builds the learner's present service, if this is the system file of an exercise on the shop.
-pub fn build_service(system: &Path) -> Result<()> {
+pub fn build_service(system: &Path, consent: Consent) -> Result<()> {
     let is_own = |it: &&Folder| system.parent() == Some(&places::home(it));
     let (Some(folder), Some(lab)) = (crate::shop::all().iter().find(is_own), Lab::find()?) else {
         return Ok(());
     };
+    approve_lab(consent)?;
+
     let (root, snapshot, stop) = (&*lab.root, &lab.snapshot(folder), &AtomicBool::new(false));
     let (colour, tell) = (style().colour, &|_| ());
     match (Build { root, folder, snapshot, colour, foreign: None, stop, tell }).service()? {

@@ -209,11 +209,6 @@ impl<W: Workload> Machines<W> {
             }
             Effect::Remark(text) => self.warn(shown(text.as_bytes())),
             Effect::Denied(what) => own.denials.push(shown(what.as_bytes())),
-            Effect::WroteOutside(path) => self.warn(format!(
-                "{} is a real file, which all nodes and runs share. \
-                 Write to $SPLITBRAIN_DISK instead",
-                shown(path.as_os_str().as_encoded_bytes())
-            )),
             Effect::TimeSlice { .. }
             | Effect::Listens(_)
             | Effect::Ready

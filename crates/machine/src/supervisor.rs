@@ -269,7 +269,13 @@ impl Supervisor {
             Some(program) if container.is_some() => {
                 self.container_command(program, &program.command)?
             }
-            program => launcher::command(&self.setup, program.as_ref()),
+            program => {
+                let command = launcher::command(&self.setup, program.as_ref());
+                if let Some(directory) = command.get_current_dir() {
+                    self.kernel.prepare_directory(directory);
+                }
+                command
+            }
         };
         let mut stdio = Stdio::connect(&mut command)?;
         self.kernel.threads.main_process = self.spawn(command, &stdio)?;

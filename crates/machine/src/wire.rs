@@ -63,9 +63,7 @@ pub struct Setup {
     pub revision: u32,
     /// The Unix time in seconds at which the simulator's wall clock is zero.
     pub date: Option<u64>,
-    /// Real directories of which the machine gets its own copy-on-write view.
-    pub private_dirs: Vec<PathBuf>,
-    /// Changes to apply to those views, oldest first. See [`What::SaveLayer`].
+    /// Changes to apply to the machine's view of the files, oldest first. See [`What::SaveLayer`].
     pub layers: Vec<PathBuf>,
     /// The directory in which machines share Python bytecode. See [`What::SaveBytecode`].
     pub bytecode: Option<PathBuf>,
@@ -146,7 +144,7 @@ pub enum What {
     Install(Program),
     /// Copy the disk into this new directory.
     Save(PathBuf),
-    /// Save the machine's unsaved changes to its private directories into this new directory.
+    /// Save the machine's unsaved changes to files outside the disk into this new directory.
     SaveLayer(PathBuf),
     /// Add the bytecode that Python has written on this machine to [`Setup::bytecode`].
     SaveBytecode,
@@ -241,8 +239,6 @@ pub enum Effect {
     /// A noun phrase for something that the simulator refused. Most programs cope, so it is only
     /// worth showing if the program fails.
     Denied(String),
-    /// The program changed this real file, which all machines and runs share.
-    WroteOutside(PathBuf),
     /// A power cut has kept writes to this file that a real one could have lost.
     NotTested(PowerCutLimit, String),
     /// The supervisor has failed.

@@ -130,19 +130,6 @@ fn denials_are_named_and_retry_loops_are_paced() {
 }
 
 #[test]
-fn changed_real_files_are_named() {
-    let directory = scratch("outside").canonicalize().unwrap();
-    std::fs::write(directory.join("old"), "").unwrap();
-    let script = "cd \"$0\"; echo >new; echo | dd of=old conv=nocreat,notrunc; rm -f missing; echo >/tmp/own >/dev/shm/own >/dev/null";
-    let effects = boot(&mut start(&setup(&["sh", "-c", script, directory.to_str().unwrap()]))).1;
-    let written = effects.into_iter().filter_map(|effect| match effect {
-        Effect::WroteOutside(path) => Some(path),
-        _ => None,
-    });
-    assert_eq!(written.collect::<Vec<_>>(), ["new", "old"].map(|name| directory.join(name)));
-}
-
-#[test]
 fn private_files_survive_restarts_and_travel_in_layers() {
     let (project, saved) = (scratch("project"), scratch("layers"));
     std::fs::create_dir(project.join("dir")).unwrap();
@@ -153,7 +140,6 @@ fn private_files_survive_restarts_and_travel_in_layers() {
     let machine = |script: &str, layers: &[PathBuf]| {
         let script = format!("cd \"$0\"; {script}");
         start(&Setup {
-            private_dirs: vec![project.clone()],
             layers: layers.into(),
             paths: vec![saved.clone().into()],
             ..setup(&["sh", "-ec", &script, project.to_str().unwrap()])

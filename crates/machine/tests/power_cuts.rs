@@ -114,11 +114,9 @@ fn power_cuts_report_what_they_spare() {
     std::fs::write(project.join("state"), "0").unwrap();
     let open = format!("os.open('{}/state', os.O_RDWR)", project.display());
     for code in [format!("os.write({open}, b'1')"), format!("mmap.mmap({open}, 0)[0] = 1")] {
-        for private_dirs in [vec![], vec![project.clone()]] {
-            let setup = Setup { private_dirs, ..running(&code) };
-            assert_eq!(after_crash(&setup, 0, LoseAll).1, [PowerCutLimit::OutsideDisk]);
-            assert_eq!(after_crash(&setup, 0, KeepAll).1, []);
-        }
+        let setup = running(&code);
+        assert_eq!(after_crash(&setup, 0, LoseAll).1, [PowerCutLimit::OutsideDisk]);
+        assert_eq!(after_crash(&setup, 0, KeepAll).1, []);
     }
 }
 

@@ -16,6 +16,7 @@ use crate::clusters::{self, Clusters};
 use crate::deploying::{self, Deploying};
 use crate::error::{Context, Result, bail};
 use crate::options::{Given, JSON, Opt, Usage};
+use crate::outputs::{self, Kind};
 use crate::program::Program;
 use crate::saved::read_baseline;
 use crate::settings::SEEDS_UNDER_LOAD;
@@ -154,8 +155,10 @@ impl Compare {
         let traces = || {
             let new = runs::rerun(subject, recipe, &folder).ok()?.trace?;
             fs::remove_file(folder.join(runs::TRACE)).ok()?;
+            let input = folder.join("input.json");
+            fs::rename(folder.join("recipe.json"), &input).ok()?;
             let mut old = Command::new(program);
-            old.arg("replay").arg(folder.join("recipe.json")).arg("--out").arg(&folder);
+            old.arg("replay").arg(input).arg("--out").arg(&folder);
             old.output().ok()?;
             Some([TraceFile::read(&fs::read(folder.join(runs::TRACE)).ok()?)?.trace, new])
         };
@@ -169,11 +172,7 @@ impl Compare {
         if file == Path::new("-") {
             return Ok(write_out(&baseline.to_json()).map(|()| 0)?);
         }
-        // A mistyped name must not destroy another file.
-        let is_other = |text: &[u8]| !String::from_utf8_lossy(text).contains("splitbrain-baseline");
-        if fs::read(file).is_ok_and(|text| !text.is_empty() && is_other(&text)) {
-            bail!("{} already exists and is not a baseline", file.display());
-        }
+        outputs::check(file, &Vec::from_iter(self.baseline.as_deref()), Some(Kind::Baseline))?;
         fs::write(file, baseline.to_json()).context(file.display())?;
         let clusters = plural(baseline.seeds().count() as u64, "run");
         write_err(&format!("saved {} with measurements from {clusters}\n", file.display()))?;

@@ -25,6 +25,8 @@ pub mod columns;
 mod deploying;
 mod nearest;
 pub mod options;
+#[doc(hidden)]
+pub mod outputs;
 mod progress;
 mod saved;
 mod setup;

@@ -9,6 +9,7 @@ use crate::clusters::cores;
 use crate::error::{Result, bail};
 use crate::explore::{self, SCHEDULE};
 use crate::options::{Given, JSON, Opt, Usage};
+use crate::outputs;
 use crate::program::Program;
 use crate::saved::read_recipe;
 
@@ -81,6 +82,10 @@ impl Replay {
     /// When there is no such run, or when it cannot be shown as asked.
     pub fn saved(&self) -> Result<Saved> {
         let found = runs::find(Path::new(runs::RUNS), &self.run)?;
+        if let Some(out) = &self.out {
+            runs::FILES.iter().try_for_each(|it| outputs::check(&out.join(it), &[&found], None))?;
+        }
+
         if !found.is_dir() {
             return Ok(Saved::Recipe(found, None));
         }

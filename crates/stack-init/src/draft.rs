@@ -90,9 +90,6 @@ pub(crate) fn of(project: &Project) -> Result<Option<Draft>> {
     document.table("races");
     document.comment("Fail if overlapping requests leave different data than they do in sequence.");
     document.set("strict", true);
-    document.table("test");
-    document.comment("In sim, discard what each run writes to this directory and HOME.");
-    document.set("private-files", true);
     let own_files =
         apps.iter().flat_map(|it| [&it.package.manifest].into_iter().chain(&it.env_files));
     let preparation =

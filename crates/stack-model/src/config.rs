@@ -23,6 +23,7 @@ mod machines;
 mod model;
 mod mounts;
 mod operator;
+mod outside;
 mod presets;
 mod programs;
 mod queries;
@@ -54,9 +55,10 @@ pub use login::Login;
 pub use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
 };
+pub use outside::ensure_no_outside_servers;
 pub use presets::Dialect;
 pub use queries::{Layout, query_program, session_command, sqlite_command};
-pub use read::{Loader, config_error, load, parse, read};
+pub use read::{Loader, builds_images, config_error, load, parse, read};
 pub use shell::{client_scripts, shell_command};
 pub use template::{Field, Own, Placeholder, Template};
 pub use topology::{Regions, Replica};

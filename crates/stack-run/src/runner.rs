@@ -5,14 +5,14 @@ mod test_cache;
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use anyhow::Result;
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{Behavior, Machine, Unavailable};
-use splitbrain_stack_model::config::{Installed, System};
+use splitbrain_stack_model::config::{Installed, System, ensure_no_outside_servers};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
 use crate::backend::{Backend, Disks, Observations, PortMap, Real, Simulated};
@@ -91,6 +91,7 @@ impl<'a> Runner<'a> {
         }
         if is_real {
             ensure_reachable_in_real_time(system)?;
+            ensure_no_outside_servers(system)?;
         }
         let ports = is_real.then(|| PortMap::reserve(system)).transpose()?;
         Ok(Self {
@@ -174,11 +175,6 @@ impl<'a> Runner<'a> {
         self.with(recipe.stalls, Mode::default(), &|| false, |environment, backend| {
             run::run_live(environment, backend, recipe, drive)
         })
-    }
-
-    /// The host's files that simulated programs have changed so far.
-    pub fn written_files(&self) -> BTreeSet<PathBuf> {
-        self.disks.written_outside.lock().map(|it| it.clone()).unwrap_or_default()
     }
 
     /// Starts the machines without the clients, for a caller that sends its own requests.

@@ -92,9 +92,7 @@ impl Changes {
             Some(earlier) => earlier.code.updated(&self.reuse.new_calls),
             None => observe(runner, baseline),
         };
-        let mut inputs = runner
-            .inputs()
-            .ok_or("its setup could not be cached; if it writes files, set private-files = true")?;
+        let mut inputs = runner.inputs().ok_or("its setup could not be cached")?;
         if let Some(earlier) = &earlier {
             inputs.inherit(&earlier.inputs);
         }

@@ -225,11 +225,13 @@ fn simulate(site: &Site, recipe: &Recipe, origin: &Origin) -> Result<Value> {
 
 /// Lets another process of this program run a recipe: it can be ended, and may compile the node.
 fn run(site: &Site, recipe: &Recipe, folder: &Path) -> Result<()> {
-    let file = folder.join("recipe.json");
+    // The replay writes its own recipe.json, and does not replace its input.
+    let file = folder.join("input.json");
     fs::write(&file, recipe.to_json())?;
     let mut command = Command::new(&site.program);
     command.arg("replay").arg(&file).arg("--out").arg(folder);
     wait_for(&mut command)?;
+    fs::remove_file(file)?;
     Kept::read(folder).map(|_| ())
 }
 

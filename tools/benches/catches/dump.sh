@@ -1,5 +1,5 @@
 # A check that passes whatever the data is: sh dump.sh RUN_ID.
-# It appends the customers' history and the shop's data to dump.log, for the benchmark to read.
+# It prints the customers' history and the shop's data to the terminal of collect.py.
 set -eu
 
 {
@@ -16,4 +16,4 @@ set -eu
 } > /tmp/dump
 
 # /tmp is private to this simulated machine. Only a complete dump leaves it.
-cat /tmp/dump >> dump.log
+cat /tmp/dump > dump.tty

@@ -206,6 +206,7 @@ pub(crate) fn as_node(file: &str, words: &[String]) -> Result<u8> {
     (processes.simulated, processes.from_zero) = (true, true);
     let mut recipe = Recipe::draw(file, workload, Config::standard(), 0);
     recipe.processes = Some(Box::new(processes));
+    crate::received::remember_program(file.as_ref(), &[]);
     let mut program = nodes::program(file);
     let notes = Arc::<Mutex<Notes>>::default();
     program.subject = Some(subject_with_notes(&recipe, Arc::clone(&notes))?);

@@ -1,7 +1,6 @@
 """broadcast.py [FLAW]: an ordinary program for Maelstrom, with threads and a real clock."""
 
 import json
-import os
 import sys
 import threading
 import time
@@ -54,9 +53,9 @@ for line in sys.stdin:
         if kind == "read":
             answer = {"messages": sorted(known)}
         if "real" in FLAW:
-            # The file is not on the machine's disk, so it grows from run to run.
-            with open("counter", "a") as file:
-                answer["number"] = file.write("x") + os.path.getsize("counter")
+            # The test keeps changing this file, so each run finds something else in it.
+            with open("counter") as file:
+                answer["number"] = file.read()
         send(message["src"], type=kind + "_ok", in_reply_to=body["msg_id"], **answer)
     if "lockstep" in FLAW:
         print('{"body":{"type":"yield","wake_ms":null}}', flush=True)

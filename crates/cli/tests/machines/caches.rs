@@ -75,11 +75,11 @@ print("compiled:", compiled)
     write(&here, "client.py", client);
     write(&here, "library.py", "");
     write(&here, "start.sh", "#!/bin/sh\nexec /usr/bin/python3 -S client.py");
-    for (programs, is_private) in [
-        ("machines.app = 'sleep 99'\nclients.client = 'sh start.sh'", false),
-        ("machines.app = 'sh start.sh; sleep 99'\nclients.client = 'sleep 2'", true),
+    for programs in [
+        "machines.app = 'sleep 99'\nclients.client = 'sh start.sh'",
+        "machines.app = 'sh start.sh; sleep 99'\nclients.client = 'sleep 2'",
     ] {
-        write(&here, "system.toml", &format!("{programs}\ntest.private-files = {is_private}"));
+        write(&here, "system.toml", programs);
         let text = events(&here);
         assert!(text.contains("compiled: ['/tmp/generated.py']"), "{text}");
         assert!(!here.join("__pycache__").exists());

@@ -135,7 +135,7 @@ fn tcp_timeouts_fire_in_a_partition_but_not_while_the_peer_is_paused() {
 fn private_files_carry_over_from_setup_but_not_between_runs() {
     let [here, home] = ["private, project", "private-home"].map(folder);
     let config = r#"
-        test = { private-files = true, time = "1s" }
+        test = { time = "1s" }
         setup.a = "echo built > output"
         setup.b = "cp output ~/copy"
         machines.app = "grep built ~/copy && mkdir once ~/once && exec redis-server --port {port} --protected-mode no"
@@ -145,7 +145,7 @@ fn private_files_carry_over_from_setup_but_not_between_runs() {
     let mut sim = Command::new(SPLITBRAIN);
     sim.args("sim system.toml --calm --seeds 0..2".split(' ')).current_dir(&here);
     let (status, text) = told(sim.env("HOME", &home).env("TMPDIR", &home));
-    assert!(status == 0 && !text.contains("all runs share"), "{text}");
+    assert_eq!(status, 0, "{text}");
     assert!(!here.join("output").exists() && !home.join("once").exists());
 }
 
@@ -153,7 +153,7 @@ fn private_files_carry_over_from_setup_but_not_between_runs() {
 fn verdicts_name_files_that_power_cuts_cannot_affect() {
     let here = folder("power-cut-limits");
     let config = r#"
-        test = { private-files = true, time = "2s" }
+        test = { time = "2s" }
         machines.app = "echo > state && exec redis-server --dir {data} --port {port} --protected-mode no"
         clients.client = "while sleep 0.2; do redis-cli -u redis://{app.address} incr n; done"
     "#;

@@ -7,12 +7,11 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::SystemTime;
 
-use super::stack::{read, write};
+use super::stack::write;
 use super::{SPLITBRAIN, folder, told};
 
 /// The client prints what the setup step wrote to the file `result`.
 const CONFIG: &str = r#"
-test.private-files = true
 machines.app = "sleep 99"
 clients.visitor = "sh client.sh"
 setup.migrate = { run = "sh migrate.sh", env-file = ".env" }
@@ -169,26 +168,16 @@ fn unrelated_edits_keep_the_steps_and_give_the_uncached_run() {
 }
 
 #[test]
-fn a_setup_that_writes_real_files_always_runs() {
-    let project = Project::new("outside", "echo ran >> result");
-    project.shell("sed -i /private-files/d system.toml");
-    for expected in ["ran\n", "ran\nran\n"] {
-        let text = project.run();
-        assert!(text.contains("not cached because it wrote to result"), "{text}");
-        assert_eq!(read(project.directory.join("result")), expected);
-    }
-}
-
-#[test]
 fn an_edit_during_setup_is_not_missed() {
-    // Locking a file tells the test that the migration has been read, without writing anything.
-    let setup =
-        "cat ../sql > result; exec < ../lock; flock 0; until grep -q new ../sql; do :; done";
-    let project = Project::new("during", setup);
-    project.shell("echo old > ../sql; touch ../lock");
-    let lock = fs::File::open(project.directory.join("../lock")).unwrap();
-    // A private home directory would have its own locks.
-    let run = || told(project.command().env("HOME", &project.directory)).1;
+    // Locking a file tells the test that the migration has been read, without writing anything. The
+    // file is in a directory that the setup does not use, because a private one has its own locks.
+    let path = format!("/var/tmp/splitbrain-lock-{}", std::process::id());
+    let wait = "until grep -q new ../sql; do :; done";
+    let project =
+        Project::new("during", &format!("cat ../sql > result; exec < {path}; flock 0; {wait}"));
+    project.shell("echo old > ../sql");
+    let lock = fs::File::create(&path).unwrap();
+    let run = || project.run();
     let text = std::thread::scope(|scope| {
         let first = scope.spawn(run);
         while !first.is_finished() && lock.try_lock().is_ok() {
@@ -201,6 +190,7 @@ fn an_edit_during_setup_is_not_missed() {
     });
     assert!(text.contains("sql changed while it ran"), "{text}");
     assert_eq!([result(&text), result(&run())], ["old", "new"]);
+    fs::remove_file(path).unwrap();
 }
 
 #[test]
@@ -214,7 +204,8 @@ fn concurrent_commands_share_a_private_entry_and_damage_is_detected() {
     assert_eq!(result(&project.run()), "intact");
     let (entry, _) = project.entries().pop_first().unwrap();
     assert_eq!(entry.metadata().unwrap().mode() & 0o777, 0o700);
-    for damage in ["echo broken > shared-layer-0/0", "truncate -s 20 receipt", "rm ../manifest"] {
+    let overwrite = "echo broken > $(grep -l intact shared-layer-0/* -d skip)";
+    for damage in [overwrite, "truncate -s 20 receipt", "rm ../manifest"] {
         let edit = format!("cd ../cache/splitbrain/setups/*/files; {damage}");
         project.check_rerun(&edit, "its cache entry is damaged", "intact");
     }

@@ -183,7 +183,7 @@ fn a_portfolio_shows_a_shift_and_verify_rejects_false_claims() {
 }
 
 #[test]
-fn a_foreign_journal_needs_consent_and_edited_tests_earn_nothing() {
+fn a_foreign_journal_needs_consent_and_cannot_edit_the_tests() {
     let lab = &new_lab("foreign");
     // The process ID keeps an earlier run of this test from having accepted the same journal.
     let journal = format!(
@@ -199,11 +199,11 @@ fn a_foreign_journal_needs_consent_and_edited_tests_earn_nothing() {
         check(lab, command, 3, &["not sandboxed", "--real"]);
     }
     assert!(!lab.join(".splitbrain/shifts").exists());
-    check(lab, "check shift --real", 1, &["? mitigated", "? repaired", "audit.py was changed"]);
+    let text = check(lab, "check shift --real", 1, &[]);
+    assert!(!text.contains("audit.py was changed"), "{text}");
     let result: Value = serde_json::from_str(&read(lab.join("shifts/1/result.json"))).unwrap();
     assert!(result["mitigated"] == false && result["repaired"] == false, "{result}");
     check(lab, "report", 0, &["0 of 3 medals"]);
-    assert!(read(lab.join("README.md")).contains("**Customers harmed:** not measured"));
     write(lab, "shifts/1/journal.jsonl", &journal.replace("echo", "true"));
     check(lab, "check shift", 3, &["--real"]);
 }

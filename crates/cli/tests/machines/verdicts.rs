@@ -50,11 +50,11 @@ fn database_errors_and_connections_are_shown() {
 }
 
 #[test]
-fn warnings_name_the_date_shared_files_and_useless_checks() {
+fn warnings_name_the_date_and_useless_checks() {
     let here = folder("warnings");
     let file = r#"
         machines.db = "redis"
-        clients.c = "redis-cli -u {db} set a 1; date -uI > day.txt; echo certificate is not yet valid"
+        clients.c = "redis-cli -u {db} set a 1; date -uI | grep 2020-02-29 && echo certificate is not yet valid"
         checks.typo = "test -z $(redis-cli -u {db} get b)"
         test.date = "2020-02-29"
     "#;
@@ -66,13 +66,10 @@ fn warnings_name_the_date_shared_files_and_useless_checks() {
         .output()
         .unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    for expected in
-        ["simulated date is 2020-02-29", "c wrote to day.txt", "typo probably cannot fail"]
-    {
+    for expected in ["simulated date is 2020-02-29", "typo probably cannot fail"] {
         assert!(output.status.success() && text.contains(expected), "{text}");
     }
     assert_eq!(text.lines().next().unwrap().chars().count(), 150);
-    assert_eq!(read(here.join("day.txt")), "2020-02-29\n");
 }
 
 #[test]

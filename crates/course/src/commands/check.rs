@@ -38,6 +38,8 @@ pub fn check(names: &[PathBuf], all: bool, json: bool) -> Result<u8> {
 
 fn check_for_medals(names: &[PathBuf], all: bool, json: bool) -> Result<u8> {
     let lab = Lab::here()?;
+    lab.remember_as_own();
+
     let names: Vec<&str> = match (all, names) {
         (true, _) => {
             let store = lab.has_begun_project().then_some(STORE);

@@ -28,6 +28,7 @@ use splitbrain_sim::measures::Reading;
 use super::confine::{Confinement, Rights};
 use super::lab::{Lab, State};
 use super::snapshot::{Links, Snapshot};
+use super::trust::Consent;
 use super::{manifest, places};
 use crate::folder::Folder;
 use crate::project::STORE;
@@ -104,10 +105,16 @@ impl Foreign {
         Ok(foreign)
     }
 
-    /// Says which code runs now, and how it is confined. `real` is the `--real` option.
-    pub(super) fn announce(&self, what: &str, real: bool) -> Result<()> {
+    /// Says which code runs now, and asks first unless the sandbox confines it. `real` is the
+    /// `--real` option.
+    pub(super) fn announce(&self, what: &str, real: bool, consent: Consent) -> Result<()> {
         let Self { confinement, .. } = self;
-        let how = match (confinement.protects_files(), confinement.protects_network()) {
+        if let Some(why) = &confinement.problem {
+            write_err(&format!("{}\n", why.trim_end()))?;
+        }
+
+        let (files, network) = (confinement.protects_files(), confinement.protects_network());
+        let how = match (files, network) {
             (true, true) => {
                 "The sandbox blocks file and network access, and limits memory and time."
             }
@@ -121,14 +128,14 @@ impl Foreign {
                 "This system has no sandbox: the code can access your files and the network."
             }
         };
-        let how = if real && (confinement.protects_files() || confinement.protects_network()) {
-            format!("For tests that don't need --real:\n  {how}")
-        } else {
-            how.into()
-        };
-        let problem = confinement.problem.iter().map(|why| format!("{}\n", why.trim_end()));
-        let problem: String = problem.collect();
-        write_err(&format!("Compiling and running the code for {what}.\n{how}\n{problem}"))?;
+        if !(files && network) {
+            let risk = format!("this compiles and runs someone else's code\n  {how}");
+            consent.ask(&risk, &[what.into()])?;
+        }
+
+        let scope =
+            if real && (files || network) { "For tests that don't need --real:\n  " } else { "" };
+        write_err(&format!("Compiling and running the code for {what}.\n{scope}{how}\n"))?;
         Ok(())
     }
 

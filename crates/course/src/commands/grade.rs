@@ -17,6 +17,7 @@ use super::exam::Exam;
 use super::foreign::{Foreign, printable};
 use super::lab::{self, Lab};
 use super::outcome::Outcome;
+use super::trust::Consent;
 use super::{overview, real, text_and_status};
 use crate::folder::{Folder, exercises};
 
@@ -36,6 +37,8 @@ pub struct Grade {
     /// your files and the network
     #[arg(long)]
     real: bool,
+    #[command(flatten)]
+    consent: Consent,
 }
 
 /// Grades exercises. In the folder, only the kept runs change.
@@ -47,10 +50,11 @@ pub fn grade(options: &Grade) -> Result<u8> {
         lab::find_all(&options.names)?
     };
     let session = Session::here(options.json);
-    let stop = Interrupt::on_signals()?;
     let foreign = Foreign::copy_of(&theirs, &folders, Some(theirs.join(runs::RUNS)))?;
     let count = overview::counted(&folders);
-    foreign.announce(&format!("{count} in {}", theirs.display()), options.real)?;
+    foreign.announce(&format!("{count} in {}", theirs.display()), options.real, options.consent)?;
+    // Until here, Ctrl-C must also end the question.
+    let stop = Interrupt::on_signals()?;
     let left_out = real::announce(&folders, options.real)?;
     let print = |text: &str| if options.json { write_err(text) } else { write_out(text) };
     let (mut rows, mut all_won) = (Vec::new(), true);

@@ -32,6 +32,7 @@ pub(super) fn init(folder: &Path) -> Result<u8> {
         bail!("{} is not empty; choose a new or empty directory", folder.display());
     }
     let lab = Lab::create(folder)?;
+    lab.remember_as_own();
     let first = exercises().first().context("there are no exercises")?;
     write_out(&format!(
         "Created {}.\n\n{}\nThe first exercise takes {} minutes. To start:\n{}  cd {}\n  splitbrain\n",

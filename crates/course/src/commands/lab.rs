@@ -17,6 +17,7 @@ use splitbrain_runner::nearest;
 use super::real::extensions::Extension;
 use super::snapshot::{Links, Snapshot, Version};
 use super::swap::KEPT;
+use super::trust::Code;
 use super::{files, places, solutions, starters};
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
@@ -134,6 +135,11 @@ impl Lab {
         let lab = Self { root: folder.canonicalize()?, state };
         lab.save()?;
         Ok(lab)
+    }
+
+    /// Records that the user works in this lab, so that its runs replay without a question.
+    pub(super) fn remember_as_own(&self) {
+        Code::lab(&self.root).remember();
     }
 
     /// The lab folder that contains the current folder, if there is one.

@@ -80,6 +80,7 @@ pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
 /// runs in the folder of one run.
 pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> Result<u8> {
     let mut lab = Lab::here()?;
+    lab.remember_as_own();
     let folder = lab.named(name)?;
     lab.state.current = folder.name.into();
     let not_kept = lab.save().err().map(|why| pages::not_kept(&why));

@@ -30,6 +30,20 @@ use crate::terminal::session_error::SessionError;
 pub const RUNS: &str = ".splitbrain/runs";
 /// The name that stands for the newest run.
 pub const LATEST: &str = "latest";
+/// The files that [`rerun`] may write.
+#[doc(hidden)]
+pub const FILES: [&str; 10] = [
+    "verdict.json",
+    "recipe.json",
+    "history.jsonl",
+    "story.txt",
+    "diagram.svg",
+    TRACE,
+    TRACE_TEXT,
+    CHART,
+    CHART_PICTURE,
+    REQUESTS,
+];
 
 /// The contents to keep of a run. A file without contents is not written.
 #[derive(Clone, Copy, Default, Debug)]

@@ -6,6 +6,7 @@ pub(crate) enum Feature {
     Namespaces,
     MountProc,
     Mounts,
+    Overlays,
     Hostname,
     Sockets,
     Personality,
@@ -16,11 +17,12 @@ pub(crate) enum Feature {
     Seccomp,
 }
 
-const NAMES: [(Feature, &str); 12] = [
+const NAMES: [(Feature, &str); 13] = [
     (Feature::Processes, "control over child processes"),
     (Feature::Namespaces, "user namespaces"),
     (Feature::MountProc, "a private mount of /proc"),
     (Feature::Mounts, "tmpfs and bind mounts"),
+    (Feature::Overlays, "overlayfs in a user namespace"),
     (Feature::Hostname, "sethostname"),
     (Feature::Sockets, "Unix sockets and epoll"),
     (Feature::Personality, "personality(ADDR_NO_RANDOMIZE)"),

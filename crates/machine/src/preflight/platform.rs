@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use super::feature::Feature;
 use crate::stage;
 
-/// The first version with `pidfd_getfd`.
-const KERNEL_MIN: (u32, u32) = (5, 6);
+/// The first version with overlayfs in user namespaces.
+const KERNEL_MIN: (u32, u32) = (5, 11);
 
 pub(super) const OTHER_SYSTEM: &str = "Run splitbrain in a Linux container or virtual machine.\nFor instructions, see: splitbrain view install";
 const EMULATED: &str = "This x86-64 build is being emulated on ARM, where ptrace does not work.\nUse the ARM64 build instead (with Docker: --platform linux/arm64)";
@@ -150,7 +150,7 @@ mod tests {
         check(Feature::Ptrace, |p| p.yama_scope = Some(3), "reboot");
         check(Feature::Ptrace, |p| p.is_traced = true, "strace");
         check(Feature::Ptrace, |p| (p.is_emulated, p.container) = (true, Some(DOCKER)), "ARM");
-        check(Feature::Pidfd, |p| p.release = "5.4.0-150-generic".into(), "Upgrade to 5.6");
+        check(Feature::Pidfd, |p| p.release = "5.4.0-150-generic".into(), "Upgrade to 5.11");
         check(Feature::Namespaces, |p| p.release = "4.4.0-19041-Microsoft".into(), "WSL 1");
     }
 

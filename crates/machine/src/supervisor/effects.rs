@@ -1,7 +1,6 @@
 //! Collects what a machine has to tell the simulator in its next report.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use rustix::io::Errno;
 
@@ -12,7 +11,6 @@ pub(super) struct Effects {
     pending: Vec<Effect>,
     warnings: Seen,
     denials: Seen,
-    outside_files: Seen,
 }
 
 #[derive(Default)]
@@ -51,11 +49,8 @@ impl Effects {
         error
     }
 
-    pub(super) fn wrote_outside(&mut self, path: &Path) {
-        // The wire format only carries UTF-8 paths.
-        let path = path.to_string_lossy();
-        if self.outside_files.admit(&path) {
-            self.push(Effect::WroteOutside(path.into_owned().into()));
-        }
+    /// Reports why the machine did not get its own copy of one of the host's files.
+    pub(super) fn warn_read_only(&mut self, error: &anyhow::Error) {
+        self.warn(format!("{error}, so it is read-only: {}", error.root_cause()));
     }
 }

@@ -11,7 +11,7 @@ use splitbrain_core::Rng;
 use super::clock::Clock;
 use super::databases::Databases;
 use super::effects::Effects;
-use super::fs::{self, Bytecode, Disk, Listings, Metadata, Overlays, Roots, Trust};
+use super::fs::{self, Bytecode, Disk, Intent, Listings, Metadata, Overlays, Roots, Trust};
 use super::namespaces;
 use super::net::{Network, Pacing, Services};
 use super::readiness::Startup;
@@ -53,15 +53,20 @@ impl Kernel {
         let behavior = Behavior::of(setup.revision);
         namespaces::set_limits(behavior)?;
         namespaces::mount_proc()?;
+        let host = fs::protect_host()?;
         namespaces::mount_filesystems(setup)?;
         namespaces::set_hostname(setup)?;
-        let mut effects = Effects::default();
-        let mut overlays = Overlays::mount(setup, &mut effects)?;
+
+        let mut overlays = Overlays::new(host)?;
         let watcher = setup.watches_files.then(|| file_watcher(setup, &overlays));
         let bytecode = Bytecode::new(setup, &overlays)?;
+        overlays.apply_layers_to_host(setup)?;
         let disk = Disk::new(initial_files, behavior)?;
         let roots = Roots::mount(setup, &mut overlays)?;
-        overlays.apply_layers(setup)?;
+        overlays.apply_layers_to_containers(setup)?;
+
+        let mut metadata = Metadata::new(behavior)?;
+        metadata.add_overlays(overlays.devices());
         Ok(Self {
             behavior,
             clock: Clock::new(setup.date()),
@@ -80,12 +85,12 @@ impl Kernel {
             roots,
             listings: Listings::default(),
             startup: None,
-            metadata: Metadata::new(behavior, overlays.devices())?,
+            metadata,
             overlays,
             bytecode,
             trust: setup.root_certificate.clone().map(Trust::install).transpose()?,
             timers: Timers::default(),
-            effects,
+            effects: Effects::default(),
             entropy: Rng::new(0),
             generation: 0,
         })
@@ -99,12 +104,20 @@ impl Kernel {
             return Ok(());
         }
         if let Some(watcher) = &mut self.threads.file_watcher {
-            watcher.enter(self.roots.current().map(|root| (root.clone(), self.roots.host_root())));
+            watcher.enter(self.roots.current().cloned());
         }
         if let Some(trust) = &mut self.trust {
             trust.forget_files();
         }
         Ok(self.bytecode.as_mut().map_or(Ok(()), Bytecode::forget_links)?)
+    }
+
+    /// Prepares the directory in which one of the host's programs is about to start.
+    pub(super) fn prepare_directory(&mut self, directory: &Path) {
+        if let Err(error) = self.overlays.prepare(directory, Intent::Enter) {
+            self.effects.warn_read_only(&error);
+        }
+        self.metadata.add_overlays(self.overlays.devices());
     }
 
     pub(super) fn save_disk(&mut self, directory: &Path) -> io::Result<()> {
@@ -198,7 +211,7 @@ impl Kernel {
 
 fn file_watcher(setup: &Setup, overlays: &Overlays) -> Result<FileWatcher> {
     let own_device = rustix::fs::stat(namespaces::TMP)?.st_dev;
-    let mut watcher = FileWatcher::new(overlays.host_directories(), own_device);
+    let mut watcher = FileWatcher::new(overlays.on_host(Path::new("/")), own_device);
     let missing = namespaces::referenced_in_tmp(setup).into_iter().filter(|path| !path.exists());
     missing.for_each(|path| watcher.record_missing(path));
     Ok(watcher)

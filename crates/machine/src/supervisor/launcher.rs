@@ -37,6 +37,9 @@ pub(super) fn command(setup: &Setup, program: Option<&Program>) -> Command {
         command.envs(variables.iter().cloned()).current_dir(folder);
     } else if setup.is_server {
         command.current_dir(DISK);
+    } else if let Ok(directory) = std::env::current_dir() {
+        // An inherited directory would be the read-only one below the machine's overlay.
+        command.current_dir(directory);
     }
     command
 }
@@ -84,6 +87,9 @@ pub(super) fn launch(args: &[OsString]) -> Result<()> {
     arch::trap_cycle_counter().context("failed to intercept reads of the CPU's cycle counter")?;
     if watches_files.to_string_lossy().parse()? {
         syscall::install_watch_filter()?;
+    }
+    if root.is_empty() {
+        syscall::install_host_write_filter()?;
     }
     syscall::install_filter(behavior)?;
     let error = command.exec();

@@ -19,6 +19,8 @@ use crate::wire::{DISK, Setup};
 /// The mount point of the machine's own file system, which holds the disk.
 pub(super) const TMP: &str = "/tmp";
 pub(super) const SHARED_MEMORY: &str = "/dev/shm";
+/// The machine's own system files. They stay here, because a deleted file cannot be mounted again.
+const REPLACEMENTS: &str = "/tmp/.etc";
 /// The program's user and group. Some servers refuse to run as root.
 pub(super) const UID: u32 = 1000;
 const OPEN_FILES_MAX: u64 = 16_384;
@@ -158,7 +160,7 @@ pub(super) fn referenced_in_tmp(setup: &Setup) -> Vec<PathBuf> {
     strings.extend(setup.command.iter().cloned().chain(setup.files.iter().map(OsString::from)));
     strings.extend(setup.paths.iter().cloned());
     strings.extend(setup.roots.iter().flat_map(Root::host_paths).map(OsString::from));
-    strings.extend(setup.private_dirs.iter().chain(&setup.layers).map(OsString::from));
+    strings.extend(setup.layers.iter().map(OsString::from));
     let resolved = strings.iter().map(Path::new).chain([Path::new(".")]).flat_map(fs::canonicalize);
     strings.extend(resolved.map(OsString::from).collect::<Vec<_>>());
     strings.iter().flat_map(|string| tmp_entries(&string.to_string_lossy())).collect()
@@ -181,13 +183,11 @@ fn tmp_entries(string: &str) -> Vec<PathBuf> {
 }
 
 /// Replaces the contents of a system file on this machine, if the file exists.
-pub(super) fn override_file(path: &str, contents: &str) -> Result<()> {
-    let replacement = Path::new(TMP).join(".replacement");
+fn override_file(path: &str, contents: &str) -> Result<()> {
+    let replacement = Path::new(REPLACEMENTS).join(path.replace('/', "-"));
+    fs::create_dir_all(REPLACEMENTS)?;
     fs::write(&replacement, contents)?;
-    if Path::new(path).exists() {
-        bind(&replacement, Path::new(path))?;
-    }
-    Ok(fs::remove_file(replacement)?)
+    if Path::new(path).exists() { bind(&replacement, Path::new(path)) } else { Ok(()) }
 }
 
 pub(super) fn mount_new(kind: &str, target: &Path, options: &str) -> Result<()> {

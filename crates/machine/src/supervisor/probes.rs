@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use anyhow::{Context, Result, bail, ensure};
 use nix::sys::signal::Signal;
 
+use super::fs::{Overlays, protect_host};
 use super::net::Network;
 use super::tracee::ptrace::{self, Event, PidFd};
 use super::tracee::{Memory, Tid};
@@ -39,7 +40,10 @@ pub(super) fn supervise() -> Result<()> {
     announce(Feature::MountProc)?;
     namespaces::mount_proc()?;
     announce(Feature::Mounts)?;
+    let host = protect_host()?;
     namespaces::mount_filesystems(&setup)?;
+    announce(Feature::Overlays)?;
+    Overlays::new(host)?;
     announce(Feature::Hostname)?;
     namespaces::set_hostname(&setup)?;
     announce(Feature::Sockets)?;

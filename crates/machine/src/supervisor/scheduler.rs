@@ -15,7 +15,9 @@ use super::abi::size;
 use super::channel::Channel;
 use super::clock::{MICROSECOND, MILLISECOND};
 use super::kernel::Kernel;
-use super::syscall::{self, Admission, FileGate, Log, MappingWatcher, Outcome, Syscall};
+use super::syscall::{
+    self, Admission, FileGate, Log, MappingWatcher, Outcome, Syscall, host_writes,
+};
 use super::time_slices::TimeSlice;
 use super::tracee::{Call, State, Stop, Thread, Tid};
 use crate::wire::{Effect, Setup};
@@ -214,9 +216,15 @@ impl Scheduler {
             let now = kernel.clock.now;
             let observer = self.log.as_mut().map(|log| log.at(now));
             let mut watcher = MappingWatcher::new(&mut kernel.disk, &kernel.metadata);
-            let watch = |number, args| watcher.on_call(tid, number, args);
+            let (overlays, effects) = (&mut kernel.overlays, &mut kernel.effects);
+            let is_on_host = kernel.roots.current().is_none();
+            let watch = |number, args| {
+                watcher.on_call(tid, number, args)
+                    || is_on_host && host_writes::before_call(overlays, effects, tid, number, args)
+            };
             let stop = kernel.threads.resume(tid, now, &mut kernel.entropy, observer, watch)?;
             watcher.result.context("failed to copy a mapped file")?;
+            kernel.metadata.add_overlays(kernel.overlays.devices());
             kernel.disk.schedule_scan(now);
             let (Stop::Syscall, Some(channel)) = (stop, &mut self.channel) else { return Ok(stop) };
             if !channel.intercept(kernel, tid)? {

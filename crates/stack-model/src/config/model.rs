@@ -58,8 +58,8 @@ pub struct System {
     pub recovery: u64,
     /// Requests that the user has declared to be long polls, such as `GET /events`.
     pub long_polls: Vec<String>,
-    /// Whether each machine gets a copy-on-write project directory and `HOME`.
-    pub private_files: bool,
+    /// The servers outside the test that programs may be pointed at in real time.
+    pub allowed_addresses: Vec<String>,
     /// The Unix time in seconds at which the simulation starts, unless it is the default.
     pub date: Option<u32>,
     /// The revision of the simulated machines. Only a replay uses an older one.

@@ -17,8 +17,8 @@ use super::races::Races;
 use super::source::Source;
 use super::template::{OWN, Own, Placeholder};
 use super::{
-    accepted, checks, clients, deploy, dumps, machines, operator, regions, replication, secrets,
-    stubs,
+    accepted, checks, clients, deploy, dumps, machines, operator, outside, regions, replication,
+    secrets, stubs,
 };
 use crate::text::secrets::Secrets;
 use crate::time::SECOND;
@@ -29,13 +29,14 @@ pub struct Loader {
     images: Images,
 }
 
-const TEST_KEYS: [&str; 14] = [
+const TEST_KEYS: [&str; 15] = [
     "time",
     "longest-fault",
     "at-once",
     "settle",
     "recovery",
     "long-polls",
+    "allow-addresses",
     "private-files",
     "date",
     "extra-faults",
@@ -108,6 +109,19 @@ fn read_files(mut system: System, file: &Path, text: &str) -> Result<System> {
 /// Returns the error if this text is not a valid `system.toml`.
 pub fn config_error(text: &str) -> Option<String> {
     parse(text).err()
+}
+
+/// Whether loading this text may build images, which runs their commands outside any simulation.
+pub fn builds_images(text: &str) -> bool {
+    /// The keys of the first two levels are sections and names, such as `setup.build`.
+    fn has_build(table: &DeTable<'_>, depth: usize) -> bool {
+        let mut tables = table.values().filter_map(|value| value.get_ref().as_table());
+        depth >= 2 && table.contains_key("build") || tables.any(|it| has_build(it, depth + 1))
+    }
+
+    let text = text.replace("\r\n", "\n");
+    DeTable::parse(&text)
+        .is_ok_and(|file| file.get_ref().contains_key("compose") || has_build(file.get_ref(), 0))
 }
 
 /// The error begins with the number of the line.
@@ -206,6 +220,10 @@ fn finish(mut system: System, file: &Fields<'_>) -> Parsed<System> {
 /// A system with the file's global settings, and no programs yet.
 fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
     let time = |key, default| Ok(test.read(key, Entry::time)?.unwrap_or(default * SECOND));
+
+    // Older files have this key. In sim, every write is private, whatever its value.
+    test.read("private-files", Entry::boolean)?;
+
     Ok(System {
         time: time("time", 2)?,
         longest_fault: time("longest-fault", 2)?,
@@ -216,7 +234,7 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         settle: time("settle", 1)?,
         recovery: time("recovery", 30)?,
         long_polls: test.read("long-polls", Entry::texts)?.unwrap_or_default(),
-        private_files: test.read("private-files", Entry::boolean)?.unwrap_or(false),
+        allowed_addresses: test.read("allow-addresses", outside::read_allowed)?.unwrap_or_default(),
         races: Races::read(file.table("races")?)?,
         suggests: test.read("suggest", Entry::boolean)?.unwrap_or(true),
         ignored_suggestions: test.read("ignore-suggestions", Entry::texts)?.unwrap_or_default(),

@@ -1,11 +1,9 @@
 //! The contents of each machine's disk after setup. Every run starts from a copy.
 
-use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::PathBuf;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use splitbrain_stack_model::config::System;
@@ -18,8 +16,6 @@ pub struct Disks {
     pub(crate) age: u64,
     /// Whether the setup has finished, including its warm-up.
     pub is_complete: bool,
-    /// The host's files that programs have changed, instead of using these disks.
-    pub(crate) written_outside: Mutex<BTreeSet<PathBuf>>,
     _lock: File,
 }
 
@@ -57,13 +53,7 @@ impl Disks {
             let lock = File::create_new(directory.join("new"))?;
             lock.lock()?;
             fs::rename(directory.join("new"), directory.join(LOCK))?;
-            return Ok(Self {
-                directory,
-                age: 0,
-                is_complete: false,
-                written_outside: Mutex::default(),
-                _lock: lock,
-            });
+            return Ok(Self { directory, age: 0, is_complete: false, _lock: lock });
         }
     }
 

@@ -244,8 +244,6 @@ pub enum Event {
     Bypassed(HostId, SocketAddr),
     /// In real time, a file in the project directory changed. The writer is not known.
     FileChanged(PathBuf),
-    /// A simulated machine changed a file that all runs share.
-    WroteOutside(HostId, PathBuf),
     /// Something that the simulator denied a program, as a noun phrase.
     Denied(HostId, String),
     /// Whether the program succeeded, and its exit status in words.

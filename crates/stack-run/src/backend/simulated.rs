@@ -152,18 +152,6 @@ impl<'a> Simulated<'a> {
         aliases
     }
 
-    /// All of a container's files are private anyway.
-    fn private_directories(&self, host: HostId, launch: &Launch) -> Vec<PathBuf> {
-        if !self.system.private_files || self.system.program(host).container.is_some() {
-            return Vec::new();
-        }
-        let own = launch.container.is_none().then_some(launch);
-        let home = own.and_then(|launch| launch.variables.iter().rfind(|(name, _)| name == "HOME"));
-        let home = home.map(|(_, value)| value.into()).or_else(std::env::home_dir);
-        let directory = own.map(|launch| launch.directory.clone());
-        [self.system.directory.clone()].into_iter().chain(directory).chain(home).collect()
-    }
-
     fn setup(&self, host: HostId, launch: &Launch) -> Setup {
         let System { hosts, programs, directory, .. } = self.system;
         let operator = (Some(host) == self.system.operator).then(|| "operator".into());
@@ -174,7 +162,7 @@ impl<'a> Simulated<'a> {
         });
         let mut paths = vec![directory.into(), self.disks.directory.clone().into()];
         if launch.container.is_none() {
-            paths.extend(launch.command.iter().cloned());
+            paths.extend(launch.command.iter().cloned().chain([launch.directory.clone().into()]));
             paths.extend(launch.variables.iter().map(|it| it.1.clone().into()));
         }
         let root = self.root.filter(|_| self.system.program(host).preset.is_none());
@@ -197,7 +185,6 @@ impl<'a> Simulated<'a> {
             paths,
             revision: self.system.revision,
             date: self.system.date.map(u64::from),
-            private_dirs: self.private_directories(host, launch),
             layers: self.disks.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
             timer_slack: self.timer_slack(host),
@@ -243,12 +230,6 @@ impl<'a> Simulated<'a> {
         self.hosts[host].machine = Some(machine.map_err(|why| anyhow!(why))?);
         _ = std::fs::remove_dir_all(snapshot);
         Ok(())
-    }
-
-    fn save_layer(&mut self, host: HostId, layer: PathBuf) -> Result<()> {
-        let has_private_files =
-            self.system.private_files || self.system.program(host).container.is_some();
-        if has_private_files { self.try_ask(host, What::SaveLayer(layer)) } else { Ok(()) }
     }
 
     fn run(&mut self, host: HostId, input: Input) {
@@ -346,10 +327,6 @@ impl<'a> Simulated<'a> {
             }
             Effect::NotTested(limit, file) => Event::WritesKept(host, limit, file),
             Effect::Denied(what) => Event::Denied(host, what),
-            Effect::WroteOutside(path) => {
-                _ = self.disks.written_outside.lock().map(|mut it| it.insert(path.clone()));
-                Event::WroteOutside(host, path)
-            }
             Effect::Sync(_) => {
                 self.hosts[host].syncs.push_back(self.now + SYNC);
                 return None;
@@ -536,7 +513,7 @@ impl Backend for Simulated<'_> {
     }
 
     fn save(&mut self, host: HostId, directory: &Path) -> Result<()> {
-        self.save_layer(host, self.disks.own_layer(host))?;
+        self.try_ask(host, What::SaveLayer(self.disks.own_layer(host)))?;
         self.try_ask(host, What::Save(directory.into()))?;
         if self.system.program(host).container.is_some() {
             self.volumes.merge(self.system.program(host), directory, &self.disks.volumes())?;
@@ -551,7 +528,7 @@ impl Backend for Simulated<'_> {
             return Ok(containers::publish(&snapshot, &self.disks.volumes())?);
         }
         let layer = self.disks.shared_layers().find(|layer| !layer.exists());
-        self.save_layer(host, layer.expect("the list has no end"))
+        self.try_ask(host, What::SaveLayer(layer.expect("the list has no end")))
     }
 
     fn initialize_disk(&mut self, host: HostId, server: &Path, launch: Launch) -> bool {

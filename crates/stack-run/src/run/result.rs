@@ -138,8 +138,8 @@ pub enum Warning {
     WritesKept(ProgramId, PowerCutLimit),
     /// The program connected to a server that is not part of the system.
     Bypassed(ProgramId),
-    /// The program changed files that all runs share.
-    WroteOutside(Option<ProgramId>),
+    /// In real time, a program changed files that all runs share.
+    WroteOutside,
     /// A setup command ignored an error.
     HiddenError,
     Certificate,

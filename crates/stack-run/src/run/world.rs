@@ -36,7 +36,7 @@ pub use requests::Tap;
 use splitbrain_check::show::visible::{listed, shown};
 use splitbrain_machine::wire::PowerCutLimit;
 use splitbrain_stack_model::config::{Container, Installed, Role, System};
-use splitbrain_stack_model::ids::{CallId, HostId, ProgramId};
+use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::messages::http::Route;
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::behavior::Behavior;
@@ -77,7 +77,7 @@ pub(super) struct World<'a> {
     /// The stdout of all clients, which checks get as their stdin.
     client_output: Vec<u8>,
     /// The files outside `{data}` that each program has changed.
-    shared_files: BTreeMap<Option<ProgramId>, BTreeSet<String>>,
+    shared_files: BTreeSet<String>,
 }
 
 pub(super) struct Settings<'a> {
@@ -152,7 +152,7 @@ impl<'a> World<'a> {
             halt: None,
             timers: BTreeSet::new(),
             client_output: Vec::new(),
-            shared_files: BTreeMap::new(),
+            shared_files: BTreeSet::new(),
             settings,
         }
     }
@@ -283,8 +283,7 @@ impl<'a> World<'a> {
                     format!("{name} connected to {address}, which is not defined in system.toml");
                 self.warn(Warning::Bypassed(self.system.hosts[host].program), text);
             }
-            Event::FileChanged(path) => self.on_write_outside(None, &path),
-            Event::WroteOutside(host, path) => self.on_write_outside(Some(host), &path),
+            Event::FileChanged(path) => self.on_file_change(&path),
             Event::Denied(host, what) => self.record.denials.entry(host).or_default().push(what),
             Event::WritesLost(host, count) => self.record.log(host, EntryKind::WritesLost(count)),
             Event::WritesKept(host, limit, file) => self.on_writes_kept(host, limit, file.as_ref()),
@@ -325,23 +324,18 @@ impl<'a> World<'a> {
         self.warn(Warning::WritesKept(self.system.hosts[host].program, limit), text);
     }
 
-    fn on_write_outside(&mut self, host: Option<HostId>, path: &Path) {
+    fn on_file_change(&mut self, path: &Path) {
         const PATHS_MAX: usize = 3;
-        let program = host.map(|it| self.system.hosts[it].program);
-        let name = program.map_or("a program", |it| &self.system.programs[it].name);
-        let paths = self.shared_files.entry(program).or_default();
+        let paths = &mut self.shared_files;
         paths.insert(
             path.strip_prefix(&self.system.directory).unwrap_or(path).display().to_string(),
         );
         let mut names = Vec::from_iter(paths.iter().take(PATHS_MAX).map(|it| shown(it, 60)));
         names.extend((paths.len() > PATHS_MAX).then(|| "others".into()));
-        let can_isolate = !self.settings.is_real && !self.system.private_files;
-        let alternative =
-            if can_isolate { ", or set private-files = true under [test]" } else { "" };
         let text = format!(
-            "{name} wrote to {}, which all runs share. Keep state in {{data}}{alternative}",
+            "a program wrote to {}, which all runs share. Keep state in {{data}}",
             listed(&names)
         );
-        self.warnings.insert(Warning::WroteOutside(program), text);
+        self.warnings.insert(Warning::WroteOutside, text);
     }
 }

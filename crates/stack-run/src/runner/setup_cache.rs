@@ -110,10 +110,9 @@ impl<'a> SetupCache<'a> {
         observations: Observations,
         result: &SetupResult,
     ) -> Option<StageInputs> {
-        let written = observations.written.clone();
         let mut inputs = observations.host_files(disks)?;
         inputs.extend(self.copied.drain(..));
-        if let Some(reason) = files::obstacle(self.system, written.as_deref(), &inputs) {
+        if let Some(reason) = files::obstacle(self.system, &inputs) {
             self.explain(&format!("The setup was not cached because {reason}."));
             self.storage.remove(self.key);
             return None;

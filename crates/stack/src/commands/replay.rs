@@ -17,6 +17,7 @@ use splitbrain_check::show::visible::shown;
 use splitbrain_core::Validity;
 use splitbrain_lab::{Session, runs};
 use splitbrain_runner::read_text;
+use splitbrain_stack_model::config;
 use splitbrain_stack_run::output::{write_err, write_json_out, write_out};
 
 use crate::commands::regressions;
@@ -29,6 +30,10 @@ pub struct ReplayOptions<'a> {
     /// The number of rows to list.
     pub rows: usize,
     pub json: bool,
+    /// Whether a `system.toml` is the user's own.
+    pub is_own: &'a dyn Fn(&Path) -> bool,
+    /// Fails unless the user agrees to run someone else's `system.toml`.
+    pub ask: &'a dyn Fn(&Path) -> Result<()>,
     /// Compiles the programs of a `system.toml`, if that is splitbrain's job.
     pub build: &'a dyn Fn(&Path) -> Result<()>,
 }
@@ -50,13 +55,21 @@ pub enum ReplayAction {
 
 /// `run` is the directory of a saved run, a recipe file or a Markdown bug report.
 pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Result<u8> {
-    let saved = match if run.is_dir() { from_directory(run)? } else { Ok(from_file(run)?) } {
+    let mut saved = match if run.is_dir() { from_directory(run)? } else { Ok(from_file(run)?) } {
         Ok(saved) => saved,
         Err(why) => {
             ensure!(options.action == ReplayAction::Test, "this run cannot be replayed: {why}");
             return show_saved(run, options.rows, options.json, &why);
         }
     };
+
+    if !(options.is_own)(&saved.recipe.file) {
+        saved.is_confined = can_be_confined(&saved.recipe.file)?;
+        if !saved.is_confined {
+            (options.ask)(&saved.recipe.file)?;
+        }
+    }
+
     let build = &|| (options.build)(&saved.recipe.file);
     if options.action != ReplayAction::Watch {
         build()?;
@@ -71,6 +84,13 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
         ReplayAction::Keep { name } => keep::keep(&replay, name),
         ReplayAction::Watch => watch::watch(Replay { rows: 0, ..replay }, build),
     }
+}
+
+/// Whether a `system.toml` that may be someone else's can run without a question. The user has
+/// chosen the current directory, and the simulator confines everything but an image's build.
+fn can_be_confined(file: &Path) -> Result<bool> {
+    let is_here = fs::canonicalize(file)?.parent() == Some(&fs::canonicalize(".")?);
+    Ok(is_here && !config::builds_images(&config::read_limited(file)?))
 }
 
 /// The inner error says why the run can only be shown.

@@ -9,6 +9,7 @@ use anyhow::{Result, bail};
 use serde_json::json;
 use splitbrain_core::Validity;
 use splitbrain_lab::{Session, runs};
+use splitbrain_runner::outputs::{self, Kind};
 use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
@@ -44,6 +45,10 @@ impl Monitor for WithDeadline<'_> {
 }
 
 pub fn test(options: &Options, stop: &AtomicBool) -> Result<u8> {
+    if let Some(path) = &options.junit {
+        outputs::check(path, &[&options.file], Some(Kind::Junit))?;
+    }
+
     let report = |error: &str| {
         options.junit.iter().try_for_each(|path| Junit::of_error(&options.file, error).save(path))
     };

@@ -14,6 +14,8 @@ pub(crate) struct SavedRun {
     /// Its original verdict, or null.
     pub(crate) verdict: Value,
     pub(crate) needs: Needs,
+    /// Whether nothing that the system names may run outside the simulator.
+    pub(crate) is_confined: bool,
 }
 
 /// What a regression test is about, apart from its faults. Without these, it is stale.
@@ -45,7 +47,7 @@ impl SavedRun {
         );
         check_fault_times(file, &recipe.faults)?;
         let Extras { needs } = serde_json::from_str(text).with_context(|| name.to_string())?;
-        Ok(Self { recipe, verdict: Value::Null, needs })
+        Ok(Self { recipe, verdict: Value::Null, needs, is_confined: false })
     }
 
     /// The current `system.toml`, simulated as it was when the run was saved.
@@ -53,6 +55,10 @@ impl SavedRun {
         let (mut system, recipe) = (config::read(&self.recipe.file)?, &self.recipe);
         (system.date, system.revision) = (recipe.date.or(system.date), recipe.revision);
         system.replayed_version = Some(recipe.version);
+        if self.is_confined {
+            // A bug report would ask the system's own interpreters for their versions.
+            system.versions.get_or_init(|| "Not recorded.\n".into());
+        }
         Ok(system)
     }
 

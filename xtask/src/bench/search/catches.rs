@@ -82,8 +82,11 @@ impl Trial {
         let setup = program.sim(&directory.join("setup.toml"), &[])?;
         ensure!(setup.report.contains(STOP), "failed to set up the shop:\n{}", setup.report);
         let dump = directory.join("dump.log");
-        fs::write(&dump, "")?;
-        let test = program.sim(&directory.join("system.toml"), &[])?;
+        let test = program.sim_under(
+            &["python3", "../collect.py"],
+            &directory.join("system.toml"),
+            &[],
+        )?;
         let damage = Damage::count(&fs::read_to_string(&dump)?)
             .with_context(|| format!("failed to parse {}", dump.display()))?;
         Ok(Self { test, setup: setup.cpu, damage })

@@ -56,8 +56,19 @@ impl Program {
 
     /// Tests `file`, and saves the report next to it. `bins` are added to the front of `PATH`.
     pub(super) fn sim(&self, file: &Path, bins: &[PathBuf]) -> Result<Measurement> {
+        self.sim_under(&[], file, bins)
+    }
+
+    /// Like [`Self::sim`], but as the arguments of another command.
+    pub(super) fn sim_under(
+        &self,
+        wrapper: &[&str],
+        file: &Path,
+        bins: &[PathBuf],
+    ) -> Result<Measurement> {
         let directory = file.parent().expect("the path is absolute");
-        let mut command = limited(&self.path, directory, bins)?;
+        let mut command = limited(Path::new("env"), directory, bins)?;
+        command.args(wrapper).arg(&self.path);
         command.arg("sim").args(file.file_name()).args(["--threads", "1"]).args(&self.sim_options);
         measure(command, &directory.join(format!("report-{}.txt", self.number)))
     }

@@ -25,7 +25,9 @@ use crate::commands::lab::{self, Lab};
 use crate::commands::outcome::{NO_VERDICT, Outcome};
 use crate::commands::real::extensions::Extension;
 use crate::commands::snapshot::{Links, Snapshot};
-use crate::commands::{Meter, extensions, overview, places, provided, real, text_and_status};
+use crate::commands::{
+    Consent, Meter, extensions, overview, places, provided, real, text_and_status,
+};
 use crate::folder::Folder;
 use crate::kind::Harness;
 use crate::project::steps_and_exercises;
@@ -39,6 +41,8 @@ pub struct Verify {
     /// sandboxed, so they can access your files and the network
     #[arg(long)]
     real: bool,
+    #[command(flatten)]
+    consent: Consent,
 }
 
 /// The folder for the clone of a repository, relative to the current folder.
@@ -104,7 +108,7 @@ pub fn verify(options: &Verify) -> Result<u8> {
     let foreign = Foreign::copy_of(&folder, &claimed, None)?;
     if !claimed.is_empty() {
         let what = format!("{} in {}", overview::counted(&claimed), options.from);
-        foreign.announce(&what, options.real)?;
+        foreign.announce(&what, options.real, options.consent)?;
     }
     let left_out = real::announce(&claimed, options.real)?;
     let meter = Meter { on: session.progress };

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::fs;
 
 use anyhow::{Result, bail, ensure};
 use serde_json::{Value, json};
@@ -60,6 +59,8 @@ pub(super) struct Outage<'a> {
     /// The number of copies of the code that were written, and the one that the shell uses.
     copies: usize,
     shell_directory: String,
+    /// The directory of the latest shell command, and the learner's files in it.
+    used_directory: Option<(String, Code)>,
     has_customers: bool,
 }
 
@@ -104,6 +105,7 @@ impl<'a> Outage<'a> {
             releases: Vec::new(),
             copies: 0,
             shell_directory,
+            used_directory: None,
             has_customers: true,
         })
     }
@@ -258,14 +260,35 @@ impl<'a> Outage<'a> {
 
     fn shell(&mut self, command: &str, should_stop: ShouldStop<'_>) -> Result<String> {
         self.reader = command.split_whitespace().next().map(String::from);
+        let carry_over = self.carry_over()?;
         let request = json!({
             "op": "run",
-            "command": format!("cd {} || exit; {command}", self.shell_directory),
+            "command": format!("cd {} || exit; {carry_over}{command}", self.shell_directory),
             "interactive": true,
             "timeout_ms": COMMAND_TIMEOUT_MS,
             "yield_ms": SLICE_MS,
         });
         self.follow(request, should_stop)
+    }
+
+    /// A script that copies the files that earlier commands created into a new shell directory.
+    /// They only exist on the simulated machine.
+    fn carry_over(&mut self) -> Result<String> {
+        let current = (self.shell_directory.clone(), self.files.clone());
+        let previous = self.used_directory.replace(current);
+        let Some((old, files)) = previous.filter(|(old, _)| *old != self.shell_directory) else {
+            return Ok(String::new());
+        };
+
+        // A file that the learner has deleted must not come back. No file is named `/`.
+        let mut skipped = String::from("/");
+        for name in files.0.keys().filter(|name| !self.files.0.contains_key(*name)) {
+            write!(skipped, "|{}", shlex::try_quote(name)?)?;
+        }
+
+        Ok(format!(
+            r#"(for it in ../../{old}/* ../../{old}/.*; do name=${{it##*/}}; case $name in {skipped}) continue;; esac; [ -f "$it" ] && [ ! -e "$name" ] && cp -p "$it" .; done) 2>/dev/null; "#
+        ))
     }
 
     /// Runs a shell command until it ends or needs input.
@@ -323,20 +346,10 @@ impl<'a> Outage<'a> {
         self.operate(&json!({ "op": "deploy", "machines": machines, "directory": directory }))
     }
 
-    /// Gives the shell the learner's latest files, and keeps those that its commands created.
+    /// Gives the shell the learner's latest files.
     fn update_files(&mut self, files: &Code) -> Result<()> {
         let directory = self.new_directory();
-        let [old, new] =
-            [&self.shell_directory, &directory].map(|it| self.workspace.directory.join(it));
-        files.write(&new)?;
-        for entry in fs::read_dir(old).into_iter().flatten().flatten() {
-            let name = entry.file_name();
-            let is_in = |code: &Code| code.0.contains_key(&*name.to_string_lossy());
-            if entry.file_type()?.is_file() && !is_in(&self.files) && !is_in(files) {
-                // A file that a command made unreadable must not stop the shift.
-                _ = fs::copy(entry.path(), new.join(name));
-            }
-        }
+        files.write(&self.workspace.directory.join(&directory))?;
         (self.shell_directory, self.files) = (directory, files.clone());
         Ok(())
     }

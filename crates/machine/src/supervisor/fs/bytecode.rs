@@ -11,8 +11,9 @@ use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use super::metadata::Metadata;
+use super::mounts::make_read_only;
 use super::overlay::Overlays;
-use super::roots::{Roots, make_read_only};
+use super::roots::Roots;
 use crate::pyc;
 use crate::supervisor::namespaces::bind;
 use crate::supervisor::tracee::procfs::fd_path;

@@ -1,6 +1,6 @@
 //! Replaces the parts of `stat` that differ between runs: times, and device and inode numbers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::MetadataExt;
 
@@ -12,10 +12,9 @@ use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::namespaces::{SHARED_MEMORY, TMP};
 
-// Indexes into `Metadata::mounts`. The overlays follow.
+// Indexes into `Metadata::mounts`.
 const DISK: usize = 0;
 const PROC: usize = 1;
-const FIRST_OVERLAY: usize = 3;
 
 const BLOCK_BYTES: u16 = 4096;
 
@@ -23,6 +22,7 @@ pub(crate) struct Metadata {
     behavior: Behavior,
     /// The devices of the file systems that this machine has mounted.
     mounts: Vec<u64>,
+    overlays: BTreeSet<u64>,
     /// Stable replacements for numbers that come from host-wide counters.
     devices: BTreeMap<u64, u64>,
     inodes: BTreeMap<FileId, u64>,
@@ -59,11 +59,15 @@ struct Times {
 }
 
 impl Metadata {
-    pub(crate) fn new(behavior: Behavior, overlays: impl Iterator<Item = u64>) -> io::Result<Self> {
+    pub(crate) fn new(behavior: Behavior) -> io::Result<Self> {
         let mounts = [TMP, "/proc", SHARED_MEMORY].map(|path| Ok(std::fs::metadata(path)?.dev()));
-        let mounts = mounts.into_iter().chain(overlays.map(Ok)).collect::<io::Result<_>>()?;
-        let (devices, inodes, times) = Default::default();
-        Ok(Self { behavior, mounts, devices, inodes, times, initial_time: None })
+        let mounts = mounts.into_iter().collect::<io::Result<_>>()?;
+        let (overlays, devices, inodes, times) = Default::default();
+        Ok(Self { behavior, mounts, overlays, devices, inodes, times, initial_time: None })
+    }
+
+    pub(crate) fn add_overlays(&mut self, devices: impl Iterator<Item = u64>) {
+        self.overlays.extend(devices);
     }
 
     pub(crate) fn is_disk(&self, device: u64) -> bool {
@@ -76,11 +80,11 @@ impl Metadata {
 
     /// Whether a directory on this device belongs to this machine alone.
     pub(crate) fn is_private(&self, device: u64) -> bool {
-        self.mounts.contains(&device)
+        self.mounts.contains(&device) || self.is_overlay(device)
     }
 
     pub(crate) fn is_overlay(&self, device: u64) -> bool {
-        self.mounts[FIRST_OVERLAY..].contains(&device)
+        self.overlays.contains(&device)
     }
 
     pub(crate) fn was_modified(&self, file: FileId) -> bool {
@@ -157,7 +161,7 @@ impl Metadata {
 
     fn stable_device(&mut self, device: u64) -> u64 {
         // The files of an overlay report one more anonymous device for each of its layers.
-        let may_be_layer = self.mounts.len() > FIRST_OVERLAY && major(device) == 0;
+        let may_be_layer = major(device) == 0;
         let index = match self.mounts.iter().position(|mount| *mount == device) {
             Some(index) => index as u64,
             None if may_be_layer || self.behavior.hides_host => {

@@ -4,7 +4,9 @@
 //! directory with a manifest and numbered files, so it needs no whiteouts or extended attributes on
 //! the host's file system.
 
-use std::collections::BTreeMap;
+mod on_demand;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
@@ -15,20 +17,31 @@ use anyhow::{Context, Result};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, lgetxattr, utimensat};
 use serde::{Deserialize, Serialize};
 
+use super::metadata::FileId;
+use super::mounts;
 use crate::folders::{copy_entry, tree};
-use crate::supervisor::effects::Effects;
 use crate::supervisor::namespaces::{TMP, mount_new};
 use crate::supervisor::tracee::procfs;
 use crate::wire::{self, Setup};
+pub(crate) use on_demand::Intent;
 
 /// A tmpfs for the changed files.
 const STORAGE: &str = "/tmp/.private";
 const MANIFEST: &str = "manifest";
 
-#[derive(Default)]
 pub(crate) struct Overlays {
-    storage: Option<File>,
+    /// The host's root, through which its files are writable.
+    host: File,
+    storage: File,
+    /// The number of directories in the storage.
+    stored: u32,
+    /// The device of the machine's own `/tmp`.
+    own_device: u64,
     mounts: Vec<Overlay>,
+    /// The entries that are mounted on a placeholder.
+    bound: BTreeSet<PathBuf>,
+    /// The directories that programs have looked at.
+    inspected: BTreeSet<FileId>,
     /// The changes that are already in a layer.
     baseline: Changes,
 }
@@ -36,10 +49,6 @@ pub(crate) struct Overlays {
 struct Overlay {
     /// Its path in the host's root.
     path: PathBuf,
-    /// The real directory.
-    lower: File,
-    /// Whether the mount hides that directory, instead of being part of a container.
-    hides_lower: bool,
     upper: PathBuf,
     device: u64,
 }
@@ -55,60 +64,51 @@ enum Step {
 }
 
 impl Overlays {
-    /// A directory that cannot be mounted stays real, with a warning.
-    pub(crate) fn mount(setup: &Setup, effects: &mut Effects) -> Result<Self> {
-        let mut overlays = Self::default();
-        let mut paths: Vec<_> = setup.private_dirs.iter().flat_map(fs::canonicalize).collect();
-        paths.retain(|path| path.is_dir() && !Path::new(TMP).starts_with(path));
-        paths.sort();
-        if paths.is_empty() && setup.roots.is_empty() {
-            return Ok(overlays);
-        }
+    /// `host` is the result of [`mounts::protect_host`]. The machine's `/tmp` must be mounted.
+    pub(crate) fn new(host: File) -> Result<Self> {
         fs::create_dir(STORAGE)?;
         mount_new("tmpfs", Path::new(STORAGE), "size=2g")?;
-        overlays.storage = Some(File::open(STORAGE)?);
-        for (index, path) in paths.iter().enumerate() {
-            if overlays.mounts.iter().any(|outer| path.starts_with(&outer.path)) {
-                continue;
-            }
-            let lower = File::open(path).map_err(Into::into);
-            match lower.and_then(|lower| overlays.mount_one(lower, path, &index.to_string())) {
-                Ok(overlay) => overlays.mounts.push(Overlay { hides_lower: true, ..overlay }),
-                Err(error) => effects.warn(format!(
-                    "failed to make {} private, so all runs share it: {}. `private-files` needs \
-                     Linux 5.11 and a directory with no mount points",
-                    path.display(),
-                    error.root_cause()
-                )),
-            }
-        }
-        // The working directory still refers to the real one.
-        std::env::set_current_dir(std::env::current_dir()?)?;
+
+        let mut overlays = Self {
+            host,
+            storage: File::open(STORAGE)?,
+            stored: 0,
+            own_device: fs::metadata(TMP)?.dev(),
+            mounts: Vec::new(),
+            bound: BTreeSet::new(),
+            inspected: BTreeSet::new(),
+            baseline: Changes::new(),
+        };
+        // Unlike the other directories, the root cannot be covered once programs are running.
+        overlays.cover_around_mounts(Path::new("/"))?;
         Ok(overlays)
     }
 
     /// Mounts an unpacked image, and returns the mount point.
-    pub(super) fn mount_root(&mut self, image: File, index: usize) -> Result<PathBuf> {
+    pub(super) fn mount_root(&mut self, image: &File, index: usize) -> Result<PathBuf> {
         let path = Path::new(STORAGE).join(format!("root{index}"));
         fs::create_dir(&path)?;
-        let overlay = self.mount_one(image, &path, &format!("-{}", self.mounts.len()));
-        self.mounts.push(overlay.context("images need Linux 5.11 or later, with overlayfs")?);
+        let overlay = self.mount_one(image, &path)?;
+        self.mounts.push(overlay);
         Ok(path)
     }
 
     /// Mounts a directory in the supervisor's current root, which is mounted at `root`.
-    pub(super) fn mount_in_root(&mut self, lower: File, target: &Path, root: &Path) -> Result<()> {
-        let overlay = self.mount_one(lower, target, &format!("-{}", self.mounts.len()));
+    pub(super) fn mount_in_root(&mut self, lower: &File, target: &Path, root: &Path) -> Result<()> {
+        let overlay = self.mount_one(lower, target);
         let overlay = overlay.context("the directory must not contain other mounts")?;
         self.mounts.push(Overlay { path: root.join(target.strip_prefix("/")?), ..overlay });
         Ok(())
     }
 
+    /// Restores the changes to the host's files, which the disk and containers may be made of.
+    pub(crate) fn apply_layers_to_host(&mut self, setup: &Setup) -> Result<()> {
+        self.apply_layers(setup, |path| !path.starts_with(STORAGE))
+    }
+
     /// Must be called after everything has been mounted.
-    pub(crate) fn apply_layers(&mut self, setup: &Setup) -> Result<()> {
-        for layer in setup.layers.iter().filter(|_| !self.mounts.is_empty()) {
-            self.apply(layer, setup.date()).context("failed to restore private files")?;
-        }
+    pub(crate) fn apply_layers_to_containers(&mut self, setup: &Setup) -> Result<()> {
+        self.apply_layers(setup, |path| path.starts_with(STORAGE))?;
         self.baseline = self.changes()?;
         Ok(())
     }
@@ -117,24 +117,30 @@ impl Overlays {
         self.mounts.iter().map(|overlay| overlay.device)
     }
 
-    /// Each private directory, with a path that reaches the host's directory below it.
-    pub(crate) fn host_directories(&self) -> Vec<(PathBuf, PathBuf)> {
-        let hiding = self.mounts.iter().filter(|overlay| overlay.hides_lower);
-        hiding.map(|overlay| (overlay.path.clone(), procfs::fd_path(&overlay.lower))).collect()
+    /// A path that reaches the host's own version of a file, for reading or writing.
+    pub(crate) fn host_path(&self, path: &Path) -> PathBuf {
+        let of_new_file = || Some(fs::canonicalize(path.parent()?).ok()?.join(path.file_name()?));
+        let canonical = fs::canonicalize(path).ok().or_else(of_new_file);
+        self.on_host(canonical.as_deref().unwrap_or(path))
     }
 
-    /// A path that reaches the host's file, even if it is inside a private directory.
-    pub(crate) fn host_path(&self, path: &Path) -> PathBuf {
-        let below = self.mounts.iter().find_map(|overlay| {
-            let parent = fs::canonicalize(path.parent()?).ok()?;
-            let relative = parent.strip_prefix(&overlay.path).ok()?;
-            Some(procfs::fd_path(&overlay.lower).join(relative).join(path.file_name()?))
-        });
-        below.unwrap_or_else(|| path.into())
+    /// Like [`host_path`](Self::host_path), for a path that is already canonical.
+    pub(crate) fn on_host(&self, path: &Path) -> PathBuf {
+        procfs::fd_path(&self.host).join(path.strip_prefix("/").unwrap_or(path))
+    }
+
+    /// Where to read a directory that a container mounts. Linux only stacks two overlays, and the
+    /// host may use one itself, so this avoids the machine's view unless it differs.
+    pub(super) fn lower_path(&self, directory: &Path) -> io::Result<PathBuf> {
+        let directory = fs::canonicalize(directory)?;
+        let is_changed = self.changes()?.keys().any(|path| path.starts_with(&directory));
+        let is_whole = !on_demand::has_mounts_inside(&directory, &mounts::mount_points()?);
+
+        Ok(if is_changed && is_whole { directory } else { self.on_host(&directory) })
     }
 
     /// Whether this machine has its own version of the file at a canonical path.
-    pub(super) fn is_changed(&self, path: &Path) -> bool {
+    pub(crate) fn is_changed(&self, path: &Path) -> bool {
         self.mounts.iter().any(|overlay| {
             path.strip_prefix(&overlay.path).is_ok_and(|rest| overlay.upper.join(rest).exists())
         })
@@ -168,13 +174,35 @@ impl Overlays {
         wire::write(&mut File::create(layer.join(MANIFEST))?, &steps)
     }
 
+    fn apply_layers(&mut self, setup: &Setup, is_included: fn(&Path) -> bool) -> Result<()> {
+        for layer in &setup.layers {
+            self.apply(layer, setup.date(), is_included)
+                .context("failed to restore the files that the setup wrote")?;
+        }
+        Ok(())
+    }
+
     /// Replays a layer. Its files get `date` as their times.
-    fn apply(&self, layer: &Path, date: u64) -> io::Result<()> {
+    fn apply(&mut self, layer: &Path, date: u64, is_included: fn(&Path) -> bool) -> Result<()> {
         let steps: Vec<Step> = wire::read(&mut File::open(layer.join(MANIFEST))?)?;
+        let mut prepared = None;
         for (index, step) in steps.iter().enumerate() {
             let (Step::Remove(path) | Step::Copy(path)) = step;
             let (path, source) = (Path::new(path), layer.join(index.to_string()));
-            // Never change a real file, whatever became of the parent in other layers.
+            if !is_included(path) {
+                continue;
+            }
+
+            if matches!(step, Step::Copy(_)) && source.is_dir() && path.is_dir() {
+                self.prepare(path, Intent::Enter)?;
+            } else {
+                self.unbind(path);
+            }
+            if std::mem::replace(&mut prepared, path.parent()) != path.parent() {
+                self.prepare(path, Intent::Create)?;
+            }
+
+            // Other layers may have removed or replaced the parent.
             let parent = path.parent().and_then(|parent| fs::metadata(parent).ok());
             if !parent.is_some_and(|parent| self.devices().any(|device| device == parent.dev())) {
                 continue;
@@ -209,22 +237,26 @@ impl Overlays {
         Ok(changes)
     }
 
-    /// `name` tells the overlay's directories in the storage from those of the others.
-    fn mount_one(&self, lower: File, path: &Path, name: &str) -> Result<Overlay> {
-        let storage = procfs::fd_path(self.storage.as_ref().context("nothing is private")?);
-        let [upper, work] = ["upper", "work"].map(|kind| storage.join(format!("{kind}{name}")));
-        copy_entry(path, &lower.metadata()?, &upper)?;
-        fs::create_dir(&work)?;
+    fn new_directory(&mut self, kind: &str) -> io::Result<PathBuf> {
+        self.stored += 1;
+        let path = procfs::fd_path(&self.storage).join(format!("{kind}{}", self.stored));
+        fs::create_dir(&path).map(|()| path)
+    }
+
+    fn mount_one(&mut self, lower: &File, path: &Path) -> Result<Overlay> {
+        let (upper, work) = (self.new_directory("upper")?, self.new_directory("work")?);
+        fs::set_permissions(&upper, lower.metadata()?.permissions())?;
+
         // Naming the directory by descriptor avoids having to escape commas and colons.
         let options = format!(
             "lowerdir={},upperdir={},workdir={},userxattr,xino=off",
-            procfs::fd_path(&lower).display(),
+            procfs::fd_path(lower).display(),
             upper.display(),
             work.display()
         );
         mount_new("overlay", path, &options)?;
         let device = fs::metadata(path)?.dev();
-        Ok(Overlay { path: path.into(), lower, hides_lower: false, upper, device })
+        Ok(Overlay { path: path.into(), upper, device })
     }
 }
 

@@ -10,9 +10,9 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use nix::mount::{MsFlags, mount};
 use rustix::process::{chroot, fchdir};
 
+use super::mounts::make_read_only;
 use super::overlay::{Overlays, set_times};
 use super::sparse;
 use crate::container::{Mount, Root, Source, VOLUMES};
@@ -83,7 +83,7 @@ impl Roots {
     }
 
     /// A path through which the host's root is reachable from any other.
-    pub(crate) fn host_root(&self) -> PathBuf {
+    fn host_root(&self) -> PathBuf {
         fd_path(&self.host)
     }
 
@@ -147,10 +147,19 @@ impl Roots {
         let open = |path: &Path| {
             File::open(path).with_context(|| format!("failed to open {}", path.display()))
         };
-        let sources = root.mounts.iter().map(|mount| source_of(mount, setup));
-        let sources: Vec<_> =
-            sources.map(|path| path.as_deref().map(open).transpose()).collect::<Result<_>>()?;
-        let mount_point = overlays.mount_root(open(&root.image)?, self.all.len())?;
+        let open_source = |mount: &Mount| match &mount.source {
+            Source::Directory(path) => {
+                let directory = overlays.lower_path(path).and_then(File::open);
+                Some(directory.with_context(|| format!("failed to open {}", path.display())))
+            }
+            _ => source_of(mount, setup).as_deref().map(open),
+        };
+        let sources = root.mounts.iter().map(|mount| open_source(mount).transpose());
+        let sources: Vec<_> = sources.collect::<Result<_>>()?;
+
+        let image = File::open(overlays.host_path(&root.image))
+            .with_context(|| format!("failed to open {}", root.image.display()))?;
+        let mount_point = overlays.mount_root(&image, self.all.len())?;
         let directory = File::open(&mount_point)?;
         // Everything else is reached through /proc.
         bind(Path::new("/proc"), &empty_directory(&mount_point.join("proc"))?)?;
@@ -224,7 +233,7 @@ impl Roots {
                 Ok(fs::set_permissions(target, PermissionsExt::from_mode(mode))?)
             }
             (Source::Directory(_), Some(directory)) => {
-                overlays.mount_in_root(directory, target, mount_point)
+                overlays.mount_in_root(&directory, target, mount_point)
             }
             _ => namespaces::mount_new("tmpfs", target, "size=1g"),
         }
@@ -286,16 +295,6 @@ fn remove(path: &Path) -> io::Result<()> {
         Ok(_) => fs::remove_file(path),
         Err(_) => Ok(()),
     }
-}
-
-pub(super) fn make_read_only(target: &Path) -> Result<()> {
-    bind(target, target)?;
-    // A user namespace may not clear the flags that the host has set.
-    let inherited = MsFlags::from_bits_truncate(rustix::fs::statvfs(target)?.f_flag.bits())
-        & (MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC);
-    let flags = MsFlags::MS_BIND | MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY | inherited;
-    mount(None::<&str>, target, None::<&str>, flags, None::<&str>)
-        .with_context(|| format!("failed to make {} read-only", target.display()))
 }
 
 fn change_root(directory: &File) -> io::Result<()> {

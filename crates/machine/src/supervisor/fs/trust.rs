@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use crate::supervisor::namespaces::override_file;
+use crate::supervisor::namespaces::bind;
 
 const DIRECTORY: &str = "/dev/shm/.trust";
 const CA_FILE: &str = "/dev/shm/.trust/root.pem";
@@ -29,13 +29,15 @@ const PACKAGE_DIRECTORIES: [&str; 4] = ["dist-packages", "gems", "node_modules",
 pub(crate) struct Trust {
     certificate: String,
     replaced: BTreeSet<PathBuf>,
+    /// The number of replacements that have been written.
+    bundles: u32,
 }
 
 impl Trust {
     pub(crate) fn install(certificate: String) -> Result<Self> {
         fs::create_dir(DIRECTORY)?;
         fs::write(CA_FILE, &certificate)?;
-        Ok(Self { certificate, replaced: BTreeSet::new() })
+        Ok(Self { certificate, replaced: BTreeSet::new(), bundles: 0 })
     }
 
     /// Whether the machine that this process runs on has an extra certificate.
@@ -57,13 +59,17 @@ impl Trust {
             && let Ok(path) = fs::canonicalize(path)
             && path.is_file()
             && self.replaced.insert(path.clone())
-            && let (Some(name), Ok(original)) = (path.to_str(), fs::read_to_string(&path))
+            && let Ok(original) = fs::read_to_string(&path)
         {
             // A package's bundle holds public roots, which are slow to parse and useless here.
             let is_public =
                 path.iter().any(|part| PACKAGE_DIRECTORIES.iter().any(|it| part == *it));
             let kept = if is_public { "" } else { &original };
-            override_file(name, &format!("{kept}\n{}", self.certificate))?;
+
+            self.bundles += 1;
+            let bundle = Path::new(DIRECTORY).join(format!("bundle-{}", self.bundles));
+            fs::write(&bundle, format!("{kept}\n{}", self.certificate))?;
+            bind(&bundle, &path)?;
         }
         Ok(())
     }

@@ -94,6 +94,6 @@ fn look_up(call: &Call, subject: Subject) -> Result<io::Result<fs::Metadata>> {
                 _ => fs::symlink_metadata(PathArg::At(1).resolve(call)?),
             }
         }
-        Subject::Fd | Subject::Relative(_) => fs::metadata(paths::of_descriptor(call, int(fd))),
+        Subject::Fd | Subject::Relative(_) => fs::metadata(paths::of_descriptor(call.tid, int(fd))),
     })
 }

@@ -55,7 +55,7 @@ fn create_or_resize(kernel: &mut Kernel, call: &Call, path: PathArg, size: Optio
     } else if kernel.threads.execute(call)? >= 0
         && let Ok(path) = fs::canonicalize(&entry.path)
     {
-        paths::report_if_real(kernel, &path);
+        paths::note_outside_disk(kernel, &path);
         // An overlay may have given the file a new inode.
         if kernel.behavior.tracks_file_times
             && size.is_some()
@@ -271,7 +271,7 @@ fn modify_elsewhere(kernel: &mut Kernel, call: &Call, file: &Descriptor) -> Resu
         && !kernel.metadata.was_modified(file.into())
         && let Ok(path) = fs::read_link(procfs::fd_path(&file.fd))
     {
-        paths::report_if_real(kernel, &path);
+        paths::note_outside_disk(kernel, &path);
     }
     kernel.metadata.touch(file.into(), Touch::Modified, kernel.clock);
     Ok(Outcome::Continue)
@@ -338,7 +338,7 @@ fn change_entries(
         kernel.metadata.touch(entry.directory, Touch::Modified, kernel.clock);
         inodes.push(entry.directory.inode);
         if !entry.is_on_disk() {
-            paths::report_if_real(kernel, &entry.path);
+            paths::note_outside_disk(kernel, &entry.path);
         }
     }
     if let Some(change) = change {

@@ -10,7 +10,7 @@ use seccompiler::{
 };
 
 use super::entry::{Action, Condition};
-use super::table;
+use super::{host_writes, table};
 use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::SECCOMP_ARCH;
@@ -44,6 +44,32 @@ pub(crate) fn install_watch_filter() -> Result<()> {
     let filter = SeccompFilter::new(rules, SeccompAction::Allow, stop, SECCOMP_ARCH)?;
     seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
         .context("failed to install the seccomp filter that watches files")
+}
+
+/// Adds the stops for [`host_writes`]. This must come between the other two filters.
+pub(crate) fn install_host_write_filter() -> Result<()> {
+    let mut rules = BTreeMap::new();
+    for (number, _) in table::all() {
+        let Some(usage) = host_writes::usage_of(number) else { continue };
+        let any_flag = usage.flags.map(|(index, flags)| has_any_flag(index, flags));
+        rules.insert(number.id().into(), any_flag.transpose()?.unwrap_or_default());
+    }
+
+    let stop = SeccompAction::Trace(host_writes::STOP.into());
+    let filter = SeccompFilter::new(rules, SeccompAction::Allow, stop, SECCOMP_ARCH)?;
+    seccompiler::apply_filter(&BpfProgram::try_from(filter)?)
+        .context("failed to install the seccomp filter that watches writes")
+}
+
+/// One rule for each flag, because a call only has to match one of its rules.
+fn has_any_flag(index: u8, flags: i32) -> Result<Vec<SeccompRule>> {
+    let bits = (0..i32::BITS).map(|shift| 1 << shift).filter(|bit| register(flags) & bit != 0);
+    let rule = |bit: u64| {
+        let is_set = SeccompCmpOp::MaskedEq(bit);
+        let condition = SeccompCondition::new(index, SeccompCmpArgLen::Dword, is_set, bit)?;
+        Ok(SeccompRule::new(vec![condition])?)
+    };
+    bits.map(rule).collect()
 }
 
 /// A rule that matches exactly when `condition` does not.

@@ -10,7 +10,7 @@ use super::handler::Result;
 use crate::supervisor::abi::int;
 use crate::supervisor::fs::FileId;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::tracee::Call;
+use crate::supervisor::tracee::{Call, Tid};
 
 /// The index of a path among a call's arguments.
 #[derive(Clone, Copy)]
@@ -28,26 +28,31 @@ impl PathArg {
     }
 
     pub(super) fn resolve(self, call: &Call) -> Result<PathBuf> {
+        Ok(self.locate(call.tid, call.args, &call.memory.path(call.args[self.index()])?))
+    }
+
+    /// Like [`resolve`](Self::resolve), for a path that has already been read.
+    pub(super) fn locate(self, tid: Tid, args: [u64; 6], path: &Path) -> PathBuf {
         let directory = match self {
             Self::Cwd(_) => libc::AT_FDCWD,
-            Self::At(index) => int(call.args[index - 1]),
+            Self::At(index) => int(args[index - 1]),
         };
-        Ok(resolve(call, directory, &call.memory.path(call.args[self.index()])?))
+        resolve(tid, directory, path)
     }
 }
 
-/// A path by which the supervisor reaches the same file as the caller.
-pub(super) fn resolve(call: &Call, directory: i32, path: &Path) -> PathBuf {
+/// A path by which the supervisor reaches the same file as a thread.
+pub(super) fn resolve(tid: Tid, directory: i32, path: &Path) -> PathBuf {
     match path.strip_prefix("/proc/self") {
-        Ok(rest) => Path::new(&format!("/proc/{}", call.tid)).join(rest),
-        Err(_) => of_descriptor(call, directory).join(path),
+        Ok(rest) => Path::new(&format!("/proc/{tid}")).join(rest),
+        Err(_) => of_descriptor(tid, directory).join(path),
     }
 }
 
-pub(super) fn of_descriptor(call: &Call, fd: i32) -> PathBuf {
+pub(super) fn of_descriptor(tid: Tid, fd: i32) -> PathBuf {
     match fd {
-        libc::AT_FDCWD => format!("/proc/{}/cwd", call.tid).into(),
-        fd => format!("/proc/{}/fd/{fd}", call.tid).into(),
+        libc::AT_FDCWD => format!("/proc/{tid}/cwd").into(),
+        fd => format!("/proc/{tid}/fd/{fd}").into(),
     }
 }
 
@@ -96,19 +101,13 @@ pub(super) fn is_real(kernel: &Kernel, path: &Path) -> bool {
     if kernel.roots.current().is_some() {
         return false;
     }
-    let device = |path: &Path| fs::symlink_metadata(path).ok().map(|file| file.dev());
-    let Some(parent) = path.parent().and_then(device) else { return true };
-    // The file itself may be bind-mounted from the host.
-    !kernel.metadata.is_overlay(parent)
-        && !kernel.metadata.is_private(device(path).unwrap_or(parent))
+    let is_own = fs::symlink_metadata(path).is_ok_and(|it| kernel.metadata.is_private(it.dev()));
+    !is_own && !kernel.overlays.is_changed(path) && kernel.overlays.on_host(path).exists()
 }
 
-/// Notes a change outside the disk, and reports it if other machines and later runs will see it.
-pub(super) fn report_if_real(kernel: &mut Kernel, path: &Path) {
+/// Notes a change that a power cut cannot undo.
+pub(super) fn note_outside_disk(kernel: &mut Kernel, path: &Path) {
     if !kernel.roots.is_scratch(path) {
         kernel.disk.note_outside(path);
-    }
-    if is_real(kernel, path) {
-        kernel.effects.wrote_outside(path);
     }
 }

@@ -7,13 +7,13 @@ use rustix::net::sockopt::{self, Timeout};
 use super::addresses::{bind_address, ipv4_address, return_address, return_bytes};
 use super::blocking::has_timed_out;
 use super::handler::{Outcome, Result, check, descriptor};
+use super::udp;
 use super::users;
-use super::{paths, udp};
-use crate::supervisor::abi::{Layout, SUN_PATH, SockaddrNl, int, register};
+use crate::supervisor::abi::{Layout, SockaddrNl, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::{Family, Service, SocketState, timer_option};
-use crate::supervisor::tracee::{Call, IfMapped};
+use crate::supervisor::tracee::Call;
 use crate::wire::Effect;
 
 /// Removes the flags from a socket type.
@@ -90,18 +90,10 @@ pub(super) fn bind(kernel: &mut Kernel, call: &mut Call) -> Result {
     Ok(Outcome::SUCCESS)
 }
 
-/// Binds a UDP or Unix socket. The latter may create a real file.
+/// Binds a UDP or Unix socket.
 fn bind_natively(kernel: &mut Kernel, call: &Call) -> Result {
-    let address = call.args[1];
-    warn_if_udp(kernel, call, address)?;
-    if kernel.threads.execute(call)? == 0
-        && i32::from(call.memory.load::<u16>(address)?) == libc::AF_UNIX
-        && let Some(path) = call.memory.path(address + SUN_PATH).if_mapped()?
-        && !path.as_os_str().is_empty()
-        && let Ok(path) = paths::resolve(call, libc::AT_FDCWD, &path).canonicalize()
-    {
-        paths::report_if_real(kernel, &path);
-    }
+    warn_if_udp(kernel, call, call.args[1])?;
+    kernel.threads.execute(call)?;
     Ok(Outcome::Continue)
 }
 

@@ -29,12 +29,12 @@ const SHEBANG_BYTES_MAX: u64 = 256;
 const VIRTUAL_DIRECTORIES: [&str; 3] = ["/dev", "/proc", "/sys"];
 
 pub(crate) struct FileWatcher {
-    /// Each private directory, with a path that leads to the host's version of it.
-    overlays: Vec<(PathBuf, PathBuf)>,
+    /// A path that leads to the host's root, below any overlays.
+    host: PathBuf,
     /// The device of the machine's own files.
     own_device: u64,
-    /// The programs' container, and a path that leads from there to the host's root.
-    container: Option<(Root, PathBuf)>,
+    /// The programs' container.
+    container: Option<Root>,
     seen: BTreeSet<(OsString, Access)>,
     unreported: Vec<FileInput>,
     /// The last two operations other than listings, oldest first.
@@ -56,12 +56,12 @@ impl FileWatcher {
     /// The event message of a stop that only the watcher needs.
     pub(crate) const STOP: u16 = 1;
 
-    pub(crate) fn new(overlays: Vec<(PathBuf, PathBuf)>, own_device: u64) -> Self {
+    pub(crate) fn new(host: PathBuf, own_device: u64) -> Self {
         let (seen, unreported, recent) = Default::default();
-        Self { overlays, own_device, container: None, seen, unreported, recent }
+        Self { host, own_device, container: None, seen, unreported, recent }
     }
 
-    pub(crate) fn enter(&mut self, container: Option<(Root, PathBuf)>) {
+    pub(crate) fn enter(&mut self, container: Option<Root>) {
         self.container = container;
         self.seen.clear();
     }
@@ -178,7 +178,7 @@ impl FileWatcher {
             return;
         }
         let original = match &self.container {
-            Some((root, host)) => original_of(root, host, path, access),
+            Some(root) => original_of(root, &self.host, path, access),
             None => self.state_on_host(path, access).map(|state| (path.into(), state)),
         };
         let input = |(path, state): (PathBuf, _)| FileInput { path: path.into(), access, state };
@@ -191,10 +191,7 @@ impl FileWatcher {
         if nearest.dev() == self.own_device {
             return path.starts_with("/etc").then_some(FileState::Simulated);
         }
-        let mut overlays = self.overlays.iter();
-        let hidden =
-            overlays.find_map(|(view, host)| Some(host.join(path.strip_prefix(view).ok()?)));
-        Some(FileState::of(hidden.as_deref().unwrap_or(path), access))
+        Some(FileState::of(&self.host.join(path.strip_prefix("/").ok()?), access))
     }
 }
 

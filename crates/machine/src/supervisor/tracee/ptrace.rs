@@ -115,7 +115,7 @@ pub(super) fn vector_registers(tid: Tid) -> Result<Option<VectorRegisters>> {
 }
 
 /// The detail of the current event, such as the ID of a new thread.
-pub(super) fn event_message(tid: Tid) -> Result<Option<i32>> {
+pub(crate) fn event_message(tid: Tid) -> Result<Option<i32>> {
     let message = check("PTRACE_GETEVENTMSG", tid, ptrace::getevent(Pid::from_raw(tid)))?;
     Ok(message.map(|message| int(message.cast_unsigned())))
 }

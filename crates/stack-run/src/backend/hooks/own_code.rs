@@ -173,7 +173,7 @@ fn select(
 }
 
 fn name_of(system: &System, file: &Path) -> Option<String> {
-    // With `private-files`, a file may exist only on the simulated machine.
+    // A file that the setup wrote may exist only on the simulated machine.
     let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.into());
     let file = file.is_absolute().then(|| resolved(file))?;
     let programs = system.programs.iter();

@@ -28,16 +28,7 @@ fn in_tree(directory: &Path) -> Vec<FileInput> {
 }
 
 /// Why a setup that has just finished cannot be cached.
-pub(super) fn obstacle(
-    system: &System,
-    written: Option<&Path>,
-    inputs: &BTreeSet<FileInput>,
-) -> Option<String> {
-    if let Some(path) = written {
-        let can_isolate = !system.private_files && path.starts_with(&system.directory);
-        let hint = if can_isolate { ". Try private-files = true under [test]" } else { "" };
-        return Some(format!("it wrote to {}{hint}", name(system, path)));
-    }
+pub(super) fn obstacle(system: &System, inputs: &BTreeSet<FileInput>) -> Option<String> {
     let is_stream = |it: &&FileInput| it.access == Access::Read && it.state == FileState::Special;
     if let Some(stream) = inputs.iter().find(is_stream) {
         return Some(format!("{} is not a regular file", name(system, stream.path.as_ref())));

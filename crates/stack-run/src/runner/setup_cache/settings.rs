@@ -85,7 +85,6 @@ impl Settings {
         settings.add("[env]", &system.env);
         settings.add("[regions]", &system.regions);
         settings.add("the date", &system.date);
-        settings.add("`private-files`", &system.private_files);
         settings.add("`recovery`", &system.recovery);
         settings.add_environment(system);
         settings.add("the search path", &installed.path);

@@ -10,7 +10,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use splitbrain_machine::wire::NOTICES_MAX;
 use splitbrain_runner::COULD_NOT_RUN;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
@@ -35,7 +34,7 @@ pub(super) fn watch(mut replay: Replay<'_>, build: &dyn Fn() -> Result<()>) -> R
             _ = write_err(&format!("error: {why:#}\n"));
             COULD_NOT_RUN
         });
-        let mut change = watcher.change(&BTreeSet::new());
+        let mut change = watcher.change();
         if change.is_none() && !replay.stop.load(Relaxed) {
             write_err("\nWatching for changes. Press Ctrl-C to stop.\n")?;
         }
@@ -45,7 +44,7 @@ pub(super) fn watch(mut replay: Replay<'_>, build: &dyn Fn() -> Result<()>) -> R
             match change {
                 _ if replay.stop.load(Relaxed) => return Ok(status),
                 Some(file) => break file,
-                None => change = watcher.change(&BTreeSet::new()),
+                None => change = watcher.change(),
             }
         };
         let name = file.file_name().unwrap_or_default().to_string_lossy();
@@ -61,7 +60,7 @@ fn retest(
     watcher.seen = watcher.list();
     build()?;
     // This is either the compiler's output, or a save that it may have missed.
-    if watcher.change(&BTreeSet::new()).is_some() {
+    if watcher.change().is_some() {
         build()?;
     }
     let system = replay.saved.system()?;
@@ -71,16 +70,12 @@ fn retest(
         let (polled, is_saved) = (Cell::new(Instant::now()), Cell::new(false));
         replay.retest(&runner, &setup, &|| {
             if !is_saved.get() && polled.get().elapsed() >= POLL_INTERVAL {
-                is_saved.set(watcher.change(&runner.written_files()).is_some());
+                is_saved.set(watcher.change().is_some());
                 polled.set(Instant::now());
             }
             is_saved.get()
         })
     });
-    let now = watcher.list();
-    if watcher.change(&runner.written_files()).is_none() {
-        watcher.seen = now;
-    }
     outcome.or_else(|halt: Halt| halted(halt, &system, &replay.session).map(|_| INCONCLUSIVE))
 }
 
@@ -121,16 +116,11 @@ impl Watcher {
         listed.chain(named).collect()
     }
 
-    /// A file that has changed, other than those that the programs have `written`. If that list may
-    /// be incomplete, any change could be theirs.
-    fn change(&self, written: &BTreeSet<PathBuf>) -> Option<PathBuf> {
-        let now = (written.len() < NOTICES_MAX).then(|| self.list())?;
+    /// A file that has changed.
+    fn change(&self) -> Option<PathBuf> {
+        let now = self.list();
         let mut paths = now.keys().chain(self.seen.keys());
-        paths
-            .find(|it| {
-                now.get(*it) != self.seen.get(*it) && !it.ancestors().any(|it| written.contains(it))
-            })
-            .cloned()
+        paths.find(|it| now.get(*it) != self.seen.get(*it)).cloned()
     }
 }
 

@@ -38,7 +38,7 @@ impl Obligations {
             settle: _,
             recovery: _,
             long_polls: _,
-            private_files: _,
+            allowed_addresses: _,
             date: _,
             revision: _,
             replayed_version: _,

@@ -235,6 +235,7 @@ fn a_replay_passes_only_if_wider_runs_do() {
         let exact = lab.run(&saved).ok().unwrap();
         assert!(exact.failure.is_none());
         let saved = SavedRun {
+            is_confined: false,
             recipe: saved.clone(),
             verdict: serde_json::Value::Null,
             needs: Needs::default(),
