@@ -88,20 +88,18 @@ impl Contents {
     }
 }
 
-/// Writes a backup of a running cluster into a file. It may replace an earlier backup.
+/// Writes a backup of a running cluster into a file. An earlier backup of that name gets the
+/// extension `.previous`, in case the cluster has lost data since.
 ///
 /// # Errors
 /// When the cluster has no leader, the server ends, or the file cannot be written.
 pub fn back_up(source: &Source, path: &Path) -> io::Result<Contents> {
     let of_file = |error| named(&path.display(), &error);
     let of_server = |error| named(&source.address, &error);
-    let mut first = Vec::new();
-    _ = File::open(path).and_then(|file| file.take(KIND.len() as u64).read_to_end(&mut first));
-    if path.exists() && first != KIND {
-        return Err(of_file(io::Error::other(
-            "the file exists and is not a backup: choose another name",
-        )));
+    for path in [path, &previous(path)] {
+        ensure_replaceable(path).map_err(|error| named(&path.display(), &error))?;
     }
+
     let (mut server, index) = source.begin().map_err(of_server)?;
     let mut fresh = Fresh::beside(path).map_err(of_file)?;
     let mut contents = Contents::default();
@@ -113,6 +111,20 @@ pub fn back_up(source: &Source, path: &Path) -> io::Result<Contents> {
         contents.add(&pairs);
         fresh.write(&Part::Pairs(pairs)).map_err(of_file)?;
     }
+}
+
+fn previous(path: &Path) -> PathBuf {
+    path.with_added_extension("previous")
+}
+
+fn ensure_replaceable(path: &Path) -> io::Result<()> {
+    let mut first = Vec::new();
+    _ = File::open(path).and_then(|file| file.take(KIND.len() as u64).read_to_end(&mut first));
+
+    if path.exists() && first != KIND {
+        return Err(io::Error::other("the file exists and is not a backup: choose another name"));
+    }
+    Ok(())
 }
 
 /// Reads a backup file, or the folder of a server, as a restore would. It changes nothing, and
@@ -218,6 +230,9 @@ impl Fresh {
     fn finish(mut self, contents: Contents, path: &Path) -> io::Result<()> {
         self.write(&Part::End(contents))?;
         self.file.sync_all()?;
+        if path.exists() {
+            fs::rename(path, previous(path))?;
+        }
         fs::rename(&self.path, path)?;
         File::open(std::path::absolute(path)?.parent().unwrap_or(path))?.sync_all()
     }

@@ -174,6 +174,10 @@ fn a_recorded_server_does_the_same_again() {
         assert!(text.contains(&format!("{node} replayed identically")), "{text}");
         assert!(text.contains("AppendEntries { term: "), "{text}");
     }
+    for file in [records.join("n1-1.recording"), data.join("raft/n1/1.part")] {
+        let mode = std::os::unix::fs::MetadataExt::mode(&file.metadata().unwrap());
+        assert_eq!(mode & 0o077, 0, "other users can read {}", file.display());
+    }
     std::fs::write(records.join("damaged"), "splitbrain recording 1\n").expect("it is our folder");
     assert_eq!(replay("damaged").0, Some(3));
 }

@@ -275,6 +275,10 @@ fn a_backup_of_a_busy_cluster_is_one_moment_and_begins_a_new_cluster() {
     new.stop(0);
     assert!(new.refusal(0, &restore).contains("needs an empty directory"));
     let bytes = fs::read(&file).expect("it is there");
+    assert_eq!(servers.client(0).ask("del a z"), ":2");
+    let (status, said) = servers.run(&["backup", "file", "--from", &servers.address(0)], "");
+    assert!(status == 0 && said.contains("90 keys"), "{said}");
+    assert!(fs::read(servers.folder.join("file.previous")).unwrap() == bytes);
     fs::write(&file, &bytes[..bytes.len() / 2]).expect("it is our folder");
     let (status, said) = servers.run(&["backup", "--check", "file"], "");
     assert!(status == 1 && said.contains("the file is truncated"), "{said}");

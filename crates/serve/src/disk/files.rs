@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Sender};
 use std::thread;
@@ -217,7 +217,11 @@ impl Files for Folder {
     }
 
     fn create(&mut self, name: &str) -> io::Result<()> {
-        let file = File::create(self.path.join(name))?;
+        // Other users must not get around the passwords by reading the log.
+        let mut options = File::options();
+        options.write(true).create(true).truncate(true).mode(0o600);
+        let file = options.open(self.path.join(name))?;
+
         self.current = Some(Growing { file, end: 0, length: 0, short: 0 });
         if let Some(trial) = &mut self.trial {
             trial.created(name);

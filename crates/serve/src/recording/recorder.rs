@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use splitbrain_core::{Disk as _, Effect, NodeId, Time};
@@ -65,7 +66,7 @@ impl Recorder {
     fn create(folder: &Path, node: NodeId) -> io::Result<Self> {
         fs::create_dir_all(folder)?;
         let path = next_file(folder, node)?;
-        let mut file = File::create_new(&path)?;
+        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&path)?;
         file.write_all(MAGIC)?;
         let (notes, sum) = (Vec::new(), crc32fast::Hasher::new());
         let file = Some(file);
