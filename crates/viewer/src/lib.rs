@@ -17,6 +17,7 @@ mod lab;
 mod manual;
 mod markdown;
 mod pages;
+mod peer;
 #[doc(hidden)]
 pub mod pieces;
 mod references;

@@ -1,4 +1,4 @@
-//! A minimal web server that answers requests from this machine only.
+//! A minimal web server that answers requests from this machine and user only.
 //!
 //! RULES       A page of another site must not read our pages through the browser. So a request
 //!             must name this machine as its host. This fails for a foreign name that was made to
@@ -14,6 +14,8 @@ use std::net::{TcpListener, TcpStream};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+
+use crate::peer;
 
 /// The beginning of all addresses of data.
 pub(crate) const DATA: &str = "/api/v1/";
@@ -161,6 +163,10 @@ fn converse(
 ) -> io::Result<()> {
     stream.set_write_timeout(Some(WRITE_PATIENCE))?;
     let Some(request) = read(&mut stream, port, rules)? else { return Ok(()) };
+    let request = match peer::is_other_user(&stream)? {
+        true => Err(Answer::refused("403 Forbidden", "another user has started this viewer")),
+        false => request,
+    };
     let Answer { status, kind, policy, body, name } =
         request.map_or_else(|it| it, |it| answer(&it));
     let mut head = format!(
