@@ -59,7 +59,7 @@ fn a_win_from_an_earlier_model_is_marked_and_never_refuted() {
     lab.edit("report.html", "model&quot;: 2", "unknown&quot;: 2");
     lab.says("verify .", 1, "a win is claimed");
     lab.edit("report.html", "&quot;version&quot;: &quot;", "&quot;version&quot;: &quot;0.");
-    lab.says("verify .", 0, "its win is from an earlier model of the game; not checked");
+    lab.says("verify .", 2, "its win is from an earlier model of the game; not checked");
 }
 
 #[test]

@@ -104,6 +104,7 @@ fn linked_evidence_is_published_and_dead_links_become_text() {
     clone.write(&format!("{OLD_SHIFT}/POSTMORTEM.md"), "## Cause\n\nRetries.");
     clone.says("report", 0, "");
     assert!(!clone.0.join("portfolio/evidence").exists());
+    assert_eq!(clone.read(".splitbrain/unused/portfolio/evidence/shifts/347/my logs.txt"), "429");
 }
 
 #[test]

@@ -121,6 +121,11 @@ fn an_export_of_the_first_stage_is_a_working_project() {
     assert_eq!(sources.count(), 3, "main.rs, log.rs and unit_tests.rs");
     export.says("verify .", 0, "This excludes provided/");
 
+    export.write("src/mine.rs", "// Written in the export.");
+    assert!(command.output().unwrap().status.success());
+    assert_eq!(export.read(".splitbrain/previous/1/src/mine.rs"), "// Written in the export.");
+    assert!(!export.0.join("src/mine.rs").exists());
+
     let mut cargo = Command::new("cargo");
     cargo.current_dir(&export.0).env("CARGO_TARGET_DIR", lab.0.join("target/splitbrain/export"));
     cargo.args(["run", "--config", "profile.dev.package.splitbrain-core.opt-level=0", "--"]);

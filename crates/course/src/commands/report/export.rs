@@ -85,6 +85,9 @@ impl Export {
         let Portfolio { lab, folders, store, .. } = portfolio;
         let (folder, desk) = (&self.folder, Desk::of(&lab.root)?.programs);
         let passed = Vec::from_iter(folders.iter().copied().filter(|it| portfolio.passes(it.name)));
+        if let Some(kept) = exported::keep_previous(folder)? {
+            write_err(&format!("Moved the previous code to {}\n", folder.join(kept).display()))?;
+        }
         exported::write(folder, &self.name, store, &passed, portfolio.servers())?;
         let speed = if portfolio.passes(SERVERS) {
             write_err("Compiling and benchmarking the server...\n")?;

@@ -13,7 +13,7 @@ use splitbrain_sources::Part;
 
 use super::PAGE;
 use crate::commands::snapshot::{Links, Snapshot};
-use crate::commands::{foreign, manifest, places};
+use crate::commands::{foreign, manifest, places, swap};
 use crate::folder::Folder;
 use crate::project::{STORE, project};
 
@@ -21,6 +21,8 @@ use crate::project::{STORE, project};
 pub(super) const OURS: &str = "splitbrain";
 pub(super) const REPORT: &str = "splitbrain/report";
 pub(super) const INDEX: &str = "splitbrain/report/index.html";
+/// The folder for the code of earlier exports, which Git ignores.
+const PREVIOUS: &str = ".splitbrain/previous";
 
 /// The files that are the same in each export. Those outside of our folder are written only once.
 const GIVEN: [(&str, &str); 8] = [
@@ -46,6 +48,20 @@ pub(super) fn is_one(folder: &Path) -> bool {
     folder.join(OURS).join("lib.rs").is_file() && folder.join("src").is_dir()
 }
 
+/// Moves the code of an earlier export aside, because the learner may have edited it there. Returns
+/// its new place in the export.
+pub(super) fn keep_previous(export: &Path) -> Result<Option<PathBuf>> {
+    if !is_one(export) {
+        return Ok(None);
+    }
+
+    let mut names = (1..).map(|number| Path::new(PREVIOUS).join(number.to_string()));
+    let kept = names.find(|name| !export.join(name).exists()).context("too many exports")?;
+    let code = ["src", "provided", manifest::FILE].map(String::from);
+    swap::move_all(export, &export.join(&kept), &code)?;
+    Ok(Some(kept))
+}
+
 /// Writes the package `name` from the store of a lab folder, with a test for each of these steps.
 pub(super) fn write(
     to: &Path,
@@ -59,8 +75,7 @@ pub(super) fn write(
     let is_current = fs::read_to_string(library.join("fingerprint"))
         .is_ok_and(|it| it == splitbrain_sources::fingerprint());
     let ours: &[&str] = if is_current { &[REPORT, "splitbrain/tests"] } else { &[OURS] };
-    let replaced = ours.iter().chain(&["src", "provided"]).map(|folder| to.join(folder));
-    for old in replaced.filter(|it| it.exists()) {
+    for old in ours.iter().map(|folder| to.join(folder)).filter(|it| it.exists()) {
         fs::remove_dir_all(&old).with_context(|| format!("failed to replace {}", old.display()))?;
     }
     for (file, bytes) in &store.files {

@@ -17,8 +17,10 @@ use splitbrain_lab::runs::RUNS;
 
 use super::repository::IgnoreRules;
 use super::{PAGE, design, markdown};
-use crate::commands::{foreign, places};
+use crate::commands::{foreign, places, swap};
 
+/// Where the copies go that no link leads to any more.
+const UNUSED: &str = ".splitbrain/unused";
 /// Each report replaces this directory.
 const COPIES: &str = "portfolio/evidence";
 const COPIES_BYTES_MAX: u64 = 16 << 20;
@@ -181,6 +183,13 @@ impl Copies {
     }
 
     fn write(&self, root: &Path) -> Result<()> {
+        // One of these may be the learner's own file, or the last copy of a run.
+        let mut unused = files_at(root, COPIES).unwrap_or_default();
+        unused.retain(|file| !self.files.contains_key(file));
+        if !unused.is_empty() {
+            swap::move_all(root, &root.join(UNUSED), &unused)?;
+        }
+
         match fs::remove_dir_all(root.join(COPIES)) {
             Err(why) if why.kind() == ErrorKind::NotFound => {}
             removed => removed.with_context(|| format!("failed to replace {COPIES}"))?,

@@ -223,13 +223,7 @@ fn summary(from: &str, all: usize, tally: Tally) -> (u8, String) {
     let from = if from == "." { "the current directory" } else { from };
     match (refuted, left_out) {
         (0, 0) => (0, format!("confirmed in {from}\n")),
-        (0, _) if tally.inconclusive > 0 => {
-            (2, format!("inconclusive: {left_out} of {all} claims could not be checked\n"))
-        }
-        (0, _) if left_out == all => (2, "no claim was checked\n".into()),
-        (0, _) => {
-            (0, format!("confirmed in {from}, but {left_out} of {all} claims were not checked\n"))
-        }
+        (0, _) => (2, format!("inconclusive: {left_out} of {all} claims were not checked\n")),
         _ => (1, format!("refuted: {refuted} of {all} claims\n")),
     }
 }
@@ -341,6 +335,15 @@ mod tests {
         fn proof(&mut self, at: usize, _: &mut Graded) -> Result<Option<(Standing, String)>, ()> {
             Ok((at == 0).then(|| (self.0, String::new())))
         }
+    }
+
+    #[test]
+    fn a_report_is_only_confirmed_if_every_claim_was_checked() {
+        let nothing = Tally::default();
+        for tally in [Tally { skipped: 1, ..nothing }, Tally { outdated: 1, ..nothing }] {
+            assert_eq!(summary(".", 5, tally).0, 2);
+        }
+        assert_eq!(summary(".", 5, nothing).0, 0);
     }
 
     #[test]
