@@ -351,13 +351,15 @@ fn a_missing_key_may_look_empty() {
 }
 
 #[test]
-fn a_conversion_warns_of_what_it_has_not_read() {
+fn an_ambiguous_history_is_not_converted() {
     let op = |at, rest| format!(r#"{{"key":"k","call":{at}0,"return":{at}5,{rest}}}"#);
     let ops = [r#""op":"put","sent":1"#, r#""op":"put","sent":2"#, r#""op":"get","seen":1"#];
     save("unread.json", (1..).zip(ops).map(|(at, it)| op(at, it)).collect::<String>());
     for to in ["jsonl", "edn", "json", "log"] {
         let convert = format!("convert unread.json --to {to} -o unread.{to}.txt");
-        expect(&convert, 0, "warning: the verdict may change: these fields vary");
+        expect(&convert, 2, "these fields vary");
+        let printed = expect(&format!("convert unread.json --to {to}"), 2, "Nothing was converted");
+        assert!(!printed.contains("invoke"), "{printed}");
         assert!(
             !expect(&format!("{convert} --map value=sent,result=seen"), 0, "").contains("warn")
         );

@@ -5,9 +5,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
 use splitbrain_check::Format;
-use splitbrain_check::format::write;
+use splitbrain_check::format::{Caveats, write};
 use splitbrain_check::object::{Object, guess, losses};
 use splitbrain_check::show::visible::wrapped;
+use splitbrain_core::Validity;
 use splitbrain_lab::{runs, write_err};
 use splitbrain_runner::columns::COLUMNS;
 
@@ -36,6 +37,9 @@ pub(crate) fn convert(options: &Convert, to: &str) -> Result<u8> {
             bail!("{} needs more than {megabytes} MB: raise --memory", file.display())
         }
     }
+    if !caveats.doubts.is_empty() {
+        return refuse_ambiguous(&caveats);
+    }
     let model = options.model.as_deref().map(object).transpose()?;
     let named = model.or_else(|| workload.as_deref().and_then(Object::named));
     let workload = match (model, workload) {
@@ -58,23 +62,30 @@ pub(crate) fn convert(options: &Convert, to: &str) -> Result<u8> {
     let begins_empty = object.is_some_and(|it| begins_empty(&caveats, held.records(), it));
     let lost = losses(held.records(), named, &text);
     let notes = assumed(&caveats).into_iter().map(|what| format!("assumed: {what}"));
-    let notes = notes
-        .chain(
-            caveats.disorder.map(|it| {
+    let notes =
+        notes
+            .chain(caveats.disorder.map(|it| {
                 format!("assumed: events are in line order, although {}", out_of_order(it))
-            }),
-        )
-        .chain(fields(&caveats).map(|(key, what)| format!("{key}: {what}")))
-        .chain(
-            caveats.doubts.iter().map(|it| format!("warning: the verdict may change: {}", it.why)),
-        )
-        .chain(begins_empty.then(|| EMPTY_KEYS.into()))
-        .chain(lost.iter().map(|what| format!("warning: --to {} drops {what}", to.name())));
+            }))
+            .chain(fields(&caveats).map(|(key, what)| format!("{key}: {what}")))
+            .chain(begins_empty.then(|| EMPTY_KEYS.into()))
+            .chain(lost.iter().map(|what| format!("warning: --to {} drops {what}", to.name())));
     for note in notes {
         write_err(&format!("{}\n", wrapped(&note, COLUMNS, 6).join("\n")))?;
     }
-    if !caveats.doubts.is_empty() && !caveats.proposal.options().is_empty() {
-        write_err(&format!("Try: {}\n", caveats.proposal.options()))?;
-    }
     Ok(0)
+}
+
+/// The new file would not show the doubts, so `check` would give it a verdict that may be wrong.
+fn refuse_ambiguous(caveats: &Caveats) -> Result<u8> {
+    write_err("Nothing was converted, because the history is ambiguous:\n")?;
+    for doubt in &caveats.doubts {
+        write_err(&format!("  {}\n", wrapped(&doubt.why, COLUMNS - 2, 6).join("\n  ")))?;
+    }
+
+    let options = caveats.proposal.options();
+    if !options.is_empty() {
+        write_err(&format!("Try: {options}\n"))?;
+    }
+    Ok(Validity::Unknown.exit_status())
 }
