@@ -4,7 +4,7 @@
 //! paths absolute, so each key has only one form.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use serde::{Deserialize, Deserializer};
@@ -66,6 +66,9 @@ pub struct Build {
     pub additional_contexts: BTreeMap<String, String>,
     pub secrets: Vec<FileReference>,
     pub ssh: Vec<String>,
+    /// The `args` to keep off the engine's command line, which other users can read.
+    #[serde(skip)]
+    pub secret_args: Vec<String>,
 }
 
 #[derive(Deserialize, Default, Clone)]
@@ -186,6 +189,18 @@ impl Project {
         let links = self.services.values().flat_map(|other| &other.links);
         let linked = links.filter_map(|link| link.strip_prefix(name)?.strip_prefix(':'));
         own.chain(linked).filter(|alias| *alias != name).map(String::from).collect()
+    }
+}
+
+impl Build {
+    /// The path of its Dockerfile, if its context is a directory.
+    pub fn dockerfile_path(&self) -> PathBuf {
+        let context = Path::new(&self.context);
+        let names =
+            self.dockerfile.as_deref().map_or(vec!["Dockerfile", "Containerfile"], |it| vec![it]);
+
+        let existing = names.iter().map(|name| context.join(name)).find(|file| file.exists());
+        existing.unwrap_or_else(|| context.join(names[0]))
     }
 }
 

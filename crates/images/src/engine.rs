@@ -78,6 +78,7 @@ impl Engine {
         }
         // Podman's default format cannot hold a HEALTHCHECK.
         command.args((self.0 == "podman").then_some("--format=docker"));
+        add_build_args(build, &mut command);
         command.args(build_options(build, secrets)).args(["--", &build.context]);
         checked(&format!("{} build", self.0), &mut command)?;
         Ok(fs::read_to_string(scratch.path().join("id"))?.trim().into())
@@ -128,10 +129,7 @@ pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
 /// Otherwise each test would change the context, and `COPY . .` would rebuild the image.
 fn prepare_dockerfile(build: &Build, scratch: &Path) -> Result<[PathBuf; 2]> {
     let context = Path::new(&build.context);
-    let names =
-        build.dockerfile.as_deref().map_or(vec!["Dockerfile", "Containerfile"], |name| vec![name]);
-    let original = names.iter().map(|name| context.join(name)).find(|file| file.exists());
-    let original = original.unwrap_or_else(|| context.join(names[0]));
+    let original = build.dockerfile_path();
     let text = match &build.dockerfile_inline {
         Some(text) => text.clone().into_bytes(),
         None => {
@@ -149,14 +147,23 @@ fn prepare_dockerfile(build: &Build, scratch: &Path) -> Result<[PathBuf; 2]> {
     Ok([dockerfile, ignore_file])
 }
 
+fn add_build_args(build: &Build, command: &mut Command) {
+    for (name, value) in &build.args {
+        let Some(value) = value else { continue };
+
+        if build.secret_args.contains(name) {
+            command.env(name, value).arg(format!("--build-arg={name}"));
+        } else {
+            command.arg(format!("--build-arg={name}={value}"));
+        }
+    }
+}
+
 fn build_options(build: &Build, secrets: &BTreeMap<String, FileDefinition>) -> Vec<String> {
     let mut options = Vec::new();
     options.extend(build.target.iter().map(|target| format!("--target={target}")));
     options.extend(build.network.iter().map(|network| format!("--network={network}")));
     options.extend(build.ssh.iter().map(|key| format!("--ssh={key}")));
-    for (name, value) in &build.args {
-        options.extend(value.iter().map(|value| format!("--build-arg={name}={value}")));
-    }
     for (name, context) in &build.additional_contexts {
         options.push(format!("--build-context={name}={context}"));
     }

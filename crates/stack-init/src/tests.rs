@@ -104,6 +104,12 @@ fn a_compose_project_becomes_presets_and_host_commands() {
 }
 
 #[test]
+fn the_default_of_a_secret_build_argument_stays_out_of_the_draft() {
+    let dockerfile = "FROM node\nARG NPM_TOKEN=Zq81kd02\nENV REGISTRY=$NPM_TOKEN\nCMD node app.js";
+    check(&[("Dockerfile", dockerfile), ("package.json", "{}")], "REGISTRY\n!Zq81kd02");
+}
+
+#[test]
 fn services_can_be_included_extended_and_reset() {
     check(
         &[

@@ -40,6 +40,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod topology;
+pub mod tree;
 mod vacuous;
 
 pub use builtin::{

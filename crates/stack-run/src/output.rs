@@ -6,6 +6,7 @@
 //!
 //! The secrets are global, like the streams that they are kept out of. They never affect a run.
 
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::{LazyLock, PoisonError, RwLock};
 use std::{env, fs, io};
@@ -77,6 +78,12 @@ pub fn create_directory(path: &Path) -> io::Result<()> {
     fs::create_dir_all(path)?;
     splitbrain_runner::ignore_in_git(path);
     Ok(())
+}
+
+/// Keeps other users out of a directory. Redaction leaves the user's rows and source code in a run.
+pub fn make_private(directory: &Path) {
+    // A file system without Unix permissions, such as a shared folder in a VM, may refuse.
+    _ = fs::set_permissions(directory, fs::Permissions::from_mode(0o700));
 }
 
 pub fn write_file(path: &Path, text: &str) -> io::Result<()> {

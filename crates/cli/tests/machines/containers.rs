@@ -220,6 +220,48 @@ secrets: { key: { file: key.txt } }
 }
 
 #[test]
+fn the_secrets_of_a_compose_file_and_its_build_reach_no_output() {
+    let compose = r#"
+services:
+  web:
+    build: { context: ., args: { NPM_TOKEN: Zq81arg } }
+    command: sh -c 'echo using $$(cat /built /admin /run/secrets/word /code) $$(cut -d= -f2 /vars /app/.env /pay.ini) $$MAPS_KEY $$OTHER; exec hello'
+    environment: { ADMIN_PASSWORD_FILE: /admin, OTHER: "${SHELL_TOKEN}" }
+    volumes: ["./admin.txt:/admin", "./prod.vars:/vars"]
+    secrets: [word]
+    configs: [code, { source: pay, target: /pay.ini }]
+    expose: [80]
+secrets: { word: { file: word.txt } }
+configs: { code: { content: Zq81config }, pay: { file: pay.ini } }
+"#;
+    let dockerfile = "FROM alpine:3\nARG NPM_TOKEN\nENV MAPS_KEY=Zq81image\nCOPY .env /app/\n\
+                      RUN echo $NPM_TOKEN > /built\n";
+    let files = [
+        ("compose.yaml", compose),
+        ("Dockerfile", dockerfile),
+        ("system.toml", "compose = 'compose.yaml'\nclients.client.requests = [{ get = '{web}/' }]"),
+        ("admin.txt", "Zq81file\n"),
+        ("word.txt", "sesame\n"),
+        ("prod.vars", "MAIL_PASSWORD=Zq81mounted\nREGION=eu-west-1\n"),
+        (".env", "SESSION_SECRET=Zq81copied\n"),
+        ("pay.ini", "api_key=Zq81setting\n"),
+    ];
+    let here = project("secrets", &files);
+    let sim = "export SHELL_TOKEN=Zq81shell; splitbrain sim system.toml --seed 0 --junit junit.xml";
+    let search = "! grep -r -e Zq81 -e sesame .splitbrain junit.xml";
+
+    check(&here, sim, 0, &[]);
+    check(&here, search, 0, &[]);
+    let log = read(here.join(".splitbrain/runs/latest/logs/web.log"));
+    assert!(log.contains("using *** *** *** *** *** eu-west-1 *** *** *** ***"), "{log}");
+
+    append(&here, "Dockerfile", "RUN echo got $(cat /built) and $MAPS_KEY; false");
+    let text = check(&here, sim, 3, &["got *** and ***"]);
+    assert!(!text.contains("Zq81"), "{text}");
+    check(&here, search, 0, &[]);
+}
+
+#[test]
 fn a_power_cut_only_loses_what_a_volume_has_not_synced() {
     let service = format!("/usr/bin/python3 -S {ROOT}/crates/cli/tests/machines/service.py");
     let config = format!(

@@ -6,6 +6,7 @@
 
 use std::fmt::Write as _;
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -14,7 +15,7 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 use serde_json::{Value, json};
 use splitbrain_core::Rng;
 
-use super::stack::{read, write};
+use super::stack::{check, read, write};
 use super::{SPLITBRAIN, folder, told};
 
 const SYSTEM: &str = r#"
@@ -230,4 +231,69 @@ fn planted_secrets_reach_no_output() {
         );
         assert!(read(here.join(".splitbrain/.gitignore")).starts_with("*\n"));
     }
+}
+
+/// It prints each secret without its name, and returns whatever it is sent.
+const SELF_LOADING_APP: &str = r#"
+import json, os, sys
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+env = dict(line.strip().split("=", 1) for line in open("../.env") if "=" in line)
+files = [os.environ["ADMIN_PASSWORD_FILE"], env["TLS_KEY_PATH"], sys.argv[2]]
+values = [open(file).read().strip() for file in files]
+values += [env["MAPS_TOKEN"], json.load(open(os.environ["SETTINGS"]))["pay"]["apiKey"]]
+text = " ".join(["using", *values, "in", env["REGION"]])
+print(text, flush=True)
+
+class App(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+HTTPServer(("", int(os.environ["PORT"])), App).serve_forever()
+"#;
+
+#[test]
+fn secrets_that_a_host_program_reads_from_files_reach_no_output() {
+    let here = folder("secrets-in-files");
+    let mut planter = Planter { rng: Rng::new(0), cores: Vec::new() };
+    let [admin, tls, hook, maps, pay] = [(); 5].map(|()| planter.core(9));
+    let system = r#"
+        [machines.web]
+        run = "/usr/bin/python3 app.py --token-file hook"
+        directory = "server"
+        env = { ADMIN_PASSWORD_FILE = "admin", SETTINGS = "pay.json" }
+        [checks]
+        fails = { run = "cat server/admin; false", within = "10ms" }
+    "#;
+    let visit = post("/notes", "application/json", &json!({ "memo": admin }).to_string(), "none");
+    let inputs = [
+        (".env", format!("not a variable\nMAPS_TOKEN={maps}\nTLS_KEY_PATH=tls\nREGION=eu-west-1")),
+        ("server/admin", format!("{admin}\n")),
+        ("server/tls", tls),
+        ("server/hook", hook),
+        ("server/pay.json", json!({ "pay": { "apiKey": pay } }).to_string()),
+        ("visit.har", json!({ "log": { "entries": [visit] } }).to_string()),
+    ];
+    fs::create_dir(here.join("server")).unwrap();
+    inputs.iter().for_each(|(name, text)| write(&here, name, text));
+    write(&here, "server/app.py", SELF_LOADING_APP);
+    write(&here, "system.toml", system);
+
+    let mut all = String::new();
+    for (words, status) in &COMMANDS[1..] {
+        all += &check(&here, words, *status, &[]);
+    }
+    let is_input = |path: &PathBuf| inputs.iter().any(|(name, _)| path.ends_with(name));
+    for path in files(&here).iter().filter(|it| !is_input(it) && !it.ends_with(".env.visitor")) {
+        all += &String::from_utf8_lossy(&fs::read(path).unwrap());
+    }
+
+    assert_eq!(leaks(&all, &planter.cores), [""; 0]);
+    assert!(all.contains("using *** *** *** *** *** in eu-west-1"), "{all}");
+    let run = here.join(".splitbrain/runs/latest").metadata().unwrap();
+    assert_eq!(run.mode() & 0o077, 0, "other users can read the run");
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, anyhow, ensure};
 use parse_dockerfile::{Command, Instruction, Source};
 use splitbrain_stack_model::config::dotenv::{Variables, interpolate};
+use splitbrain_stack_model::text::secrets::is_secret_name;
 
 use super::compose::Build;
 use super::sensitive::{DUMMY, is_secret};
@@ -174,7 +175,10 @@ impl Image {
 
     /// Applies an `ARG` instruction, whose defaults the build can override.
     fn declare(&mut self, text: &str, build: &Build) -> Result<()> {
-        self.args.extend(self.assignments(text)?);
+        for (name, default) in self.assignments(text)? {
+            let is_hidden = is_secret_name(&name) && is_secret(&name, &default);
+            self.args.insert(name, if is_hidden { DUMMY.into() } else { default });
+        }
         for name in text.split_whitespace().filter_map(|it| it.split('=').next()) {
             let Some(value) = build.args.get(name) else { continue };
             let text = if is_secret(name, &value.text) { DUMMY } else { &value.text };

@@ -7,13 +7,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use splitbrain_images::compose::{Build, Project, Service};
-use splitbrain_images::{Source, Store};
+use splitbrain_images::{Image, Source, Store};
 use splitbrain_machine::Machine;
 
 use super::container::{Container, Definition};
 use super::fields::{Entry, Fields, Parsed};
+use super::secrets::Declared;
 use super::template::{OWN, is_in_names};
 use super::{mounts, server_images};
+use crate::text::secrets::is_secret_name;
 
 /// The keys that choose an image.
 pub(super) const IMAGE_KEYS: [&str; 2] = ["image", "build"];
@@ -26,6 +28,8 @@ pub(super) struct Images {
     store: OnceCell<Store>,
     /// The other hostnames of each service.
     aliases: RefCell<BTreeMap<String, Vec<String>>>,
+    /// What may be secret, as far as it is known without the programs.
+    declared: RefCell<Declared>,
 }
 
 /// A Compose service that takes part in the test.
@@ -41,7 +45,14 @@ pub(super) struct ComposeService {
 
 impl Images {
     pub(super) fn of(directory: PathBuf) -> Self {
-        Self { directory: Some(directory), ..Self::default() }
+        let mut declared = Declared::default();
+        declared.add_env_files_of(&directory);
+
+        Self { directory: Some(directory), declared: declared.into(), ..Self::default() }
+    }
+
+    pub(super) fn declared(&self) -> Declared {
+        self.declared.borrow().clone()
     }
 
     pub(super) fn aliases(&self, machine: &str) -> Vec<String> {
@@ -60,7 +71,7 @@ impl Images {
         is_replaced: &dyn Fn(&str) -> bool,
         gaps: &mut Vec<String>,
     ) -> Parsed<Vec<ComposeService>> {
-        let project = self.store(key)?.compose(&key.texts()?).map_err(|why| key.failed(&why))?;
+        let project = self.project(key)?;
         let mut services = Vec::new();
         for (original, service) in &project.services {
             let name = machine_name(original);
@@ -94,6 +105,28 @@ impl Images {
         Ok(in_startup_order(services))
     }
 
+    fn project(&self, key: Entry<'_>) -> Parsed<Project> {
+        let (store, files) = (self.store(key)?, key.texts()?);
+        for file in &files {
+            self.declared.borrow_mut().add_interpolated(&self.directory().join(file));
+        }
+
+        let project = store.compose(&files).map_err(|why| key.failed(&why))?;
+        self.declared.borrow_mut().add_project(&project);
+        Ok(project)
+    }
+
+    fn image(&self, entry: Entry<'_>, source: &Source) -> Parsed<Arc<Image>> {
+        let mut source = source.clone();
+        if let Source::Build { build, .. } = &mut source {
+            self.declared.borrow_mut().add_build(build);
+            build.secret_args =
+                build.args.keys().filter(|it| is_secret_name(it)).cloned().collect();
+        }
+
+        self.store(entry)?.image(&source).map_err(|why| entry.failed(&why))
+    }
+
     /// The source of a service's image. Any services that it uses as a context are built first.
     fn with_bases(&self, key: Entry<'_>, project: &Project, name: &str) -> Parsed<Source> {
         let mut source = source_of(project, name);
@@ -103,8 +136,8 @@ impl Images {
             let Some(service) = service.filter(|it| project.services.contains_key(*it)) else {
                 continue;
             };
-            let base = self.store(key)?.image(&self.with_bases(key, project, service)?);
-            *context = format!("docker-image://{}", base.map_err(|why| key.failed(&why))?.name);
+            let base = self.image(key, &self.with_bases(key, project, service)?)?;
+            *context = format!("docker-image://{}", base.name);
         }
         Ok(source)
     }
@@ -142,8 +175,7 @@ impl Images {
         source: &Source,
         definition: &Arc<Definition>,
     ) -> Parsed<Container> {
-        let image = self.store(entry)?.image(source);
-        image.and_then(|image| Container::new(&image, definition)).map_err(|why| entry.failed(&why))
+        Container::new(&self.image(entry, source)?, definition).map_err(|why| entry.failed(&why))
     }
 
     fn store(&self, entry: Entry<'_>) -> Parsed<&Store> {

@@ -20,7 +20,6 @@ use super::{
     accepted, checks, clients, deploy, dumps, machines, operator, outside, regions, replication,
     secrets, stubs,
 };
-use crate::text::secrets::Secrets;
 use crate::time::SECOND;
 
 /// Reads versions of one file, and pulls or builds each of their images only once.
@@ -76,7 +75,9 @@ impl Loader {
 
     pub fn load(&self, text: &str) -> Result<System> {
         let system = self.parse(text).map_err(|why| anyhow!("{}:{why}", self.file.display()))?;
-        read_files(system, &self.file, text)
+        let mut system = read_files(system, &self.file, text)?;
+        secrets::collect(&mut system, text, self.images.declared());
+        Ok(system)
     }
 }
 
@@ -102,7 +103,6 @@ fn read_files(mut system: System, file: &Path, text: &str) -> Result<System> {
         *files = system.directory.join(&*files);
         ensure!(files.is_dir(), "{name}: {} is not a directory", files.display());
     }
-    secrets::collect(&mut system, text);
     Ok(system)
 }
 
@@ -134,15 +134,23 @@ fn parse_with(text: &str, images: &Images) -> Result<System, String> {
     let table = DeTable::parse(text)
         .map_err(|why| ConfigError(why.span().map_or(0, |it| it.start), why.message().into()));
     table.and_then(|table| system(Fields::of(table.get_ref()), images)).map_err(
-        |ConfigError(at, why)| {
+        |ConfigError(at, mut why)| {
             let number = text.bytes().take(at).filter(|it| *it == b'\n').count();
+            let mut declared = images.declared();
+            declared.add_commands(text);
+            let secrets = declared.secrets();
+
+            // An ordinary word may be part of splitbrain's own message, or of a key.
+            let distinctive = secrets.unmistakable("");
             let mut line = text.split('\n').nth(number).unwrap_or("").trim().to_owned();
-            Secrets::default().hide(&mut line);
+            distinctive.hide(&mut line);
+            distinctive.hide_known(&mut why);
+
             let (why, output) = why.split_once(OUTPUT_FOLLOWS).unwrap_or((&why, ""));
             let mut message =
                 format!("{}: {}\n    {}", number + 1, shown(why, 400), shown(&line, 76));
             for mut line in output.lines().map(String::from) {
-                Secrets::default().hide(&mut line);
+                secrets.hide(&mut line);
                 message += &format!("\n  | {}", shown(&line, 400));
             }
             message

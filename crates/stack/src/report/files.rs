@@ -15,7 +15,7 @@ use splitbrain_stack_model::recipe::fault::{Original, Recipe};
 use splitbrain_stack_run::check;
 use splitbrain_stack_run::check::race::Contrast;
 use splitbrain_stack_run::output::{
-    create_directory, write_err, write_file, write_json, write_json_text,
+    create_directory, make_private, write_err, write_file, write_json, write_json_text,
 };
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::RunResult;
@@ -72,6 +72,7 @@ pub fn new_run(
     fill: impl FnOnce(&Path) -> io::Result<()>,
 ) -> Option<PathBuf> {
     let saved = runs::new_folder(parent, name).and_then(|directory| {
+        make_private(&directory);
         fill(&directory).inspect_err(|_| runs::discard(parent, &directory))?;
         Ok(directory)
     });
@@ -80,6 +81,7 @@ pub fn new_run(
 
 pub fn save_logs(directory: &Path, logs: &LogFiles) -> io::Result<()> {
     create_directory(directory)?;
+    make_private(directory);
     logs.iter()
         .try_for_each(|(name, text)| write_file(&directory.join(format!("{name}.log")), text))
 }

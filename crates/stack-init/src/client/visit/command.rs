@@ -267,7 +267,8 @@ impl<'a> Bench<'a> {
         }
         let machines: Vec<&str> = system.programs.iter().map(|it| it.name.as_str()).collect();
         let sources = Sources::new(&visit.exchanges, stop);
-        let mut translations = Translations::new(sources, &machines, &options.secrets);
+        let mut translations =
+            Translations::new(sources, &machines, &options.secrets, &system.secrets);
         let tuned = tune(&mut |it| translations.translate(it), &|it| self.replay(it, visit));
         let (mut translation, replay) = tuned.map_err(|halt| error(halt, system))?;
         translation.draft.not_recorded =

@@ -46,7 +46,9 @@ fn exchange(text: &str) -> Exchange {
 
 fn translate(exchanges: &[Exchange]) -> Translation {
     let stop = AtomicBool::new(false);
-    let mut translations = Translations::new(Sources::new(exchanges, &stop), &["web"], &[]);
+    let declared = splitbrain_stack_model::text::secrets::Secrets::default();
+    let mut translations =
+        Translations::new(Sources::new(exchanges, &stop), &["web"], &[], &declared);
     translations.translate(&BTreeSet::new()).ok().unwrap()
 }
 

@@ -14,7 +14,7 @@ use splitbrain_stack_model::messages::http::{
     escape, form_decode, placeholders, split_origin, url_parts,
 };
 use splitbrain_stack_model::text::secrets::{
-    is_encoded_file, is_unmistakable, keys_in, secret_shapes,
+    Secrets, is_encoded_file, is_unmistakable, keys_in, secret_shapes,
 };
 use splitbrain_stack_run::run::Halt;
 
@@ -100,22 +100,30 @@ pub(super) struct Translations<'a> {
     /// The names that a capture must not take.
     machines: &'a [&'a str],
     secret_fields: SecretFields,
+    declared: &'a Secrets,
 }
 
 impl<'a> Translations<'a> {
-    /// `chosen` are the fields that the user has declared to be secret.
-    pub(super) fn new(sources: Sources<'a>, machines: &'a [&'a str], chosen: &[String]) -> Self {
+    /// `chosen` are the fields that the user has called secret, and `declared` are the values that
+    /// their project does.
+    pub(super) fn new(
+        sources: Sources<'a>,
+        machines: &'a [&'a str],
+        chosen: &[String],
+        declared: &'a Secrets,
+    ) -> Self {
         let secret_fields = SecretFields::new(sources.elements(), chosen);
-        Self { exchanges: sources.exchanges, sources, machines, secret_fields }
+        Self { exchanges: sources.exchanges, sources, machines, secret_fields, declared }
     }
 
     /// `reversed` are the typed-in values whose uniqueness is the opposite of the usual guess.
     pub(super) fn translate(&mut self, reversed: &BTreeSet<String>) -> Result<Translation, Halt> {
-        let first = self.with_all_sources(reversed, &AllSecrets::default())?;
+        let at_first = AllSecrets::of(&ClientDraft::default(), self.declared);
+        let first = self.with_all_sources(reversed, &at_first)?;
         if first.draft.credentials.is_empty() {
             return Ok(first);
         }
-        self.with_all_sources(reversed, &AllSecrets::of(&first.draft))
+        self.with_all_sources(reversed, &AllSecrets::of(&first.draft, self.declared))
     }
 
     /// The responses are only indexed for the values that a translation has asked about.

@@ -8,7 +8,6 @@ use super::scan;
 
 /// Shorter values would match too much other text.
 const LENGTH_MIN: usize = 4;
-const COUNT_MAX: usize = 20_000;
 
 #[derive(Clone, Default, Debug)]
 pub(super) struct Known {
@@ -24,7 +23,7 @@ fn first_pair(bytes: &[u8]) -> usize {
 impl Known {
     pub(super) fn insert(&mut self, value: String) {
         let is_keyword = ["null", "NULL", "true", "false", "None", "undefined"].contains(&&*value);
-        if value.trim().len() >= LENGTH_MIN && !is_keyword && self.values.len() < COUNT_MAX {
+        if value.trim().len() >= LENGTH_MIN && !is_keyword {
             self.starts.resize(1 << 16, false);
             self.starts[first_pair(value.as_bytes())] = true;
             self.values.insert(value);

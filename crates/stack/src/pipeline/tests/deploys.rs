@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use splitbrain_stack_model::config::secrets::{Declared, collect};
+
 use super::*;
 
 const FILE: &str = "
@@ -54,7 +56,7 @@ fn check(extra: &[&str], status: fn(&World) -> u16, expected: &str) {
 #[track_caller]
 fn check_script(extra: &[&str], script: &(dyn Fn() -> Script + Sync), expected: &str) {
     let mut system = parse(&format!("{FILE}{}", extra.concat())).unwrap();
-    splitbrain_stack_model::config::secrets::collect(&mut system, "");
+    collect(&mut system, "", Declared::default());
     let pipeline = Pipeline {
         system: &system,
         options: &Options { kinds: Some(vec![FaultKind::Deploy]), ..options(0..2) },

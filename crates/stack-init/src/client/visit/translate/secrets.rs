@@ -17,7 +17,6 @@ use crate::client::visit::values;
 
 /// The secrets of the whole visit, as an earlier translation has found them. A request may send
 /// one under a harmless name or in another encoding, even before the one that gives it away.
-#[derive(Default)]
 pub(super) struct AllSecrets {
     pub(super) redactor: Secrets,
     /// The variable for each value.
@@ -25,9 +24,13 @@ pub(super) struct AllSecrets {
 }
 
 impl AllSecrets {
-    pub(super) fn of(draft: &ClientDraft) -> Self {
+    /// `declared` are the secrets of the project itself.
+    pub(super) fn of(draft: &ClientDraft, declared: &Secrets) -> Self {
+        let mut secrets = draft.secrets();
+        secrets.extend(declared);
+
         let variables = draft.credentials.iter().map(|(name, value)| (value.clone(), name.clone()));
-        Self { redactor: draft.secrets().unmistakable(""), variables: variables.collect() }
+        Self { redactor: secrets.unmistakable(""), variables: variables.collect() }
     }
 }
 
