@@ -127,7 +127,7 @@ pub(crate) struct Campaign {
     #[arg(long, value_name = "N", value_parser = count(1..=1_024_u16))]
     pub(crate) threads: Option<u16>,
     /// The version of your code. Results are only reused for the same revision [default: the Git
-    /// commit and any uncommitted changes]
+    /// commit and a hash of any other changes]
     #[arg(long, value_name = "NAME")]
     pub(crate) revision: Option<String>,
     /// Run only part I of N, such as 3/10; other workers run the other parts

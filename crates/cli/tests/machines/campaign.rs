@@ -134,3 +134,22 @@ fn accepted_findings_pass_unless_seeds_are_missing_or_the_campaign_differs() {
     check(&here, &campaign("--runs 24 --part 2/2 --out b"), 1, &[]);
     check(&here, "merge a b", 3, &["a different system.toml"]);
 }
+
+#[test]
+fn results_are_not_reused_after_a_change_that_git_does_not_track() {
+    let commit = "git init -q && git add system.toml && \
+                  git -c user.name=Ann -c user.email=ann@example.com commit -qm Start";
+    for (name, prepare) in [("campaign-no-git", "true"), ("campaign-untracked", commit)] {
+        let here = project(name);
+        write(&here, "system.toml", &SYSTEM.replace("!= 2", "!= never"));
+        super::shops::sh(&here, prepare);
+        let words = format!("campaign system.toml {OPTIONS} --runs 12 --out results");
+        check(&here, &words, 0, &[]);
+
+        write(&here, "worker.log", "Output is not code.");
+        check(&here, &words, 0, &["these are existing results"]);
+
+        write(&here, "client.sh", "exit 1");
+        check(&here, &words, 3, &["the result is for revision"]);
+    }
+}

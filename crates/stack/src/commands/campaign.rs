@@ -11,6 +11,7 @@ mod merged;
 mod output;
 mod request;
 mod result_file;
+mod revision;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -99,10 +100,7 @@ fn conclude(request: &Request, job: &SystemJob<'_>, out: &Path, session: &Sessio
     let mut merged = Merged::read(job.identity.clone(), &paths)?;
     merged.wanted = joined(job.units().to_vec());
     if !job.has_started() && !paths.is_empty() {
-        write_err(
-            "note: these are existing results. If your programs have changed, run the\n      \
-             campaign with a new --revision and --out.\n",
-        )?;
+        write_err("note: these are existing results for the same revision of your code.\n")?;
     }
     if request.part.is_none() {
         write(&out.join(VERDICT), &redacted_json(&format!("{:#}\n", merged.json())))?;

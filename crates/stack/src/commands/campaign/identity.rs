@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
@@ -14,6 +13,7 @@ use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::FaultKind;
 
 use super::request::Request;
+use super::revision;
 
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
@@ -31,12 +31,12 @@ pub(super) struct Identity {
 
 impl Identity {
     pub(super) fn new(request: &Request, system: &System) -> Result<Self> {
-        let revision = request.revision.clone().or_else(|| git_revision(&system.directory));
+        let revision = request.revision.clone().unwrap_or_else(|| revision::of(system));
         let accepted = system.accepted.iter().map(|it| (it.name.clone(), it.reason.clone()));
         let identity = Self {
             file: request.file.file_name().unwrap_or_default().to_string_lossy().into(),
             config: hash(&read_text(&request.file)?.replace("\r\n", "\n")),
-            revision: revision.unwrap_or_default(),
+            revision,
             splitbrain: request.splitbrain.clone(),
             faults: request.kinds.clone().map(BTreeSet::from_iter),
             short_runs: request.short_runs,
@@ -102,15 +102,4 @@ impl Identity {
 
 pub(super) fn hash(text: &str) -> String {
     format!("{:016x}", Fingerprint::of(&text).0)
-}
-
-/// The current commit, followed by a hash of any uncommitted changes to tracked files.
-fn git_revision(directory: &Path) -> Option<String> {
-    let git = |args: &[&str]| {
-        let output = Command::new("git").current_dir(directory).args(args).output().ok()?;
-        output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
-    };
-    let commit = git(&["rev-parse", "HEAD"])?.get(..12)?.to_owned();
-    let changes = git(&["diff-index", "--patch", "--full-index", "HEAD", "--"])?;
-    Some(if changes.is_empty() { commit } else { format!("{commit}+{}", hash(&changes)) })
 }
