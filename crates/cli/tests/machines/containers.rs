@@ -247,8 +247,16 @@ configs: { code: { content: Zq81config }, pay: { file: pay.ini } }
         ("pay.ini", "api_key=Zq81setting\n"),
     ];
     let here = project("secrets", &files);
-    let sim = "export SHELL_TOKEN=Zq81shell; splitbrain sim system.toml --seed 0 --junit junit.xml";
-    let search = "! grep -r -e Zq81 -e sesame .splitbrain junit.xml";
+    write(
+        &here,
+        "podman",
+        "#!/bin/sh\necho \"$@\" >> arguments\nPATH=${PATH#*:} exec podman \"$@\"",
+    );
+    sh(&here, "chmod +x podman");
+    let sim = "export SHELL_TOKEN=Zq81shell PATH=$PWD:$PATH
+               splitbrain sim system.toml --seed 0 --junit junit.xml";
+    let search =
+        "grep NPM_TOKEN arguments && ! grep -r -e Zq81 -e sesame .splitbrain junit.xml arguments";
 
     check(&here, sim, 0, &[]);
     check(&here, search, 0, &[]);

@@ -15,7 +15,7 @@ use super::fields::{Entry, Fields, Parsed};
 use super::secrets::Declared;
 use super::template::{OWN, is_in_names};
 use super::{mounts, server_images};
-use crate::text::secrets::is_secret_name;
+use crate::text::secrets::{is_secret_name, passwords};
 
 /// The keys that choose an image.
 pub(super) const IMAGE_KEYS: [&str; 2] = ["image", "build"];
@@ -120,8 +120,12 @@ impl Images {
         let mut source = source.clone();
         if let Source::Build { build, .. } = &mut source {
             self.declared.borrow_mut().add_build(build);
-            build.secret_args =
-                build.args.keys().filter(|it| is_secret_name(it)).cloned().collect();
+
+            let secret = build
+                .args
+                .iter()
+                .filter(|(name, value)| is_secret_argument(name, value.as_deref()));
+            build.secret_args = secret.map(|(name, _)| name.clone()).collect();
         }
 
         self.store(entry)?.image(&source).map_err(|why| entry.failed(&why))
@@ -192,6 +196,12 @@ pub fn machine_name(service: &str) -> String {
     let starts_with_letter = name.starts_with(|letter: char| letter.is_ascii_alphabetic());
     let name = if is_reserved || !starts_with_letter { format!("service-{name}") } else { name };
     name.chars().take(NAME_MAX).collect()
+}
+
+/// A secret goes into the engine's environment, where a proxy would apply to the engine too.
+fn is_secret_argument(name: &str, value: Option<&str>) -> bool {
+    let has_password = passwords(value.unwrap_or_default()).next().is_some();
+    is_secret_name(name) || has_password && !name.to_uppercase().ends_with("_PROXY")
 }
 
 /// A service may use the image that another one builds.

@@ -256,7 +256,7 @@ mod tests {
     fn a_file_gives_up_its_secrets_and_nothing_else() {
         for (content, file, text, expected) in [
             (Secret, "sesame\n", "open sesame", "open ***"),
-            (Secret, "ann\nopensesame", "ann opensesame", "ann ***"),
+            (Secret, "ann\nopensesame", "ann has opensesame", "ann has ***"),
             (Secret, "HOST=db\nMAPS=Ab-1_x", "db Ab-1_x", "db ***"),
             (Secret, r#"{"a":["Ab-1_x"],"b":"shop"}"#, "shop Ab-1_x", "shop ***"),
             (Config, "Zq81kd02\n", "Zq81kd02", "***"),
