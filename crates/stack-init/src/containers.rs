@@ -86,9 +86,6 @@ pub(crate) fn of_project(project: &Project, files: Vec<String>) -> Option<Compos
     document.table("clients.visitor");
     document.todo("this client writes nothing. To replace it, run 'splitbrain init' on this file with --record, and use your app once.");
     document.line(&format!("requests = [{{ get = \"{{{}}}/\" }}]", machine_name(entry)));
-    document.table("races");
-    document.comment("Fail if overlapping requests leave different data than they do in sequence.");
-    document.set("strict", true);
     Some(ComposeDraft { text: document.0, files, rows })
 }
 

@@ -87,9 +87,6 @@ pub(crate) fn of(project: &Project) -> Result<Option<Draft>> {
     let requests = writer.client(&client, &entry.name);
     let Writer { mut document, mut rows, .. } = writer;
     rows.extend(skipped.iter().map(|it| (it.name.clone(), format!("left out: {}", it.reason))));
-    document.table("races");
-    document.comment("Fail if overlapping requests leave different data than they do in sequence.");
-    document.set("strict", true);
     let own_files =
         apps.iter().flat_map(|it| [&it.package.manifest].into_iter().chain(&it.env_files));
     let preparation =
