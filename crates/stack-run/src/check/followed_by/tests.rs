@@ -16,7 +16,7 @@ use crate::record::Entry;
 /// request is said to write jobs.
 fn run(queries: &str) -> (CheckResult, bool) {
     let system =
-        system("checks.a = { sql = 'x', followed-by = 'db: INSERT jobs', with.body = '{}' }");
+        system("checks.a = { sql = 'select id from a', followed-by = 'db: INSERT jobs', with.body = '{}' }");
     let Rule::FollowedBy(expected) = &system.checks.raw[0].rule else { panic!() };
     let (mut decoder, mut bytes) = (ConnectionDecoder::default(), BytesMut::new());
     frontend::startup_message([("user", "u")], &mut bytes).unwrap();
