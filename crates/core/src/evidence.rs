@@ -17,7 +17,7 @@ use crate::{ErrorCode, History, Operation, Outcome};
 /// A success rate below one in this many is too low.
 const RATE_MIN: u64 = 8;
 /// With fewer successes than [`SMALL_SAMPLE`], the overall rate must be this high instead.
-const SMALL_SAMPLE_RATE_MIN: u64 = 3;
+const SMALL_SAMPLE_RATE_MIN: u64 = 5;
 const SMALL_SAMPLE: u64 = 100;
 /// This many successes in each run are enough at any rate, as under overload or contention.
 const PLENTY: u64 = 1_000;
@@ -26,10 +26,17 @@ const KIND_ATTEMPTS_MIN: u64 = 5;
 const ATTEMPTS_MIN: u64 = 10;
 /// A test that generates its own requests needs this many successes, unless it is very short.
 const SUCCESSES_MIN: u64 = 10;
+/// A search may have any rate if one in this many runs is strong evidence by itself.
+const STRONG_RUN_RATE_MIN: u64 = 20;
+/// Such a run has a good rate, and this many successes, so that its rate is not just luck.
+const STRONG_RUN_SUCCESSES_MIN: u64 = 30;
 
-/// How the operations of each kind have ended, by the name of the kind.
+/// How the operations of one or more runs have ended.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-pub struct Successes(BTreeMap<String, Counts>);
+pub struct Successes {
+    kinds: BTreeMap<String, Counts>,
+    strong_runs: u64,
+}
 
 /// The numbers of operations.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
@@ -86,7 +93,7 @@ impl Successes {
         Self::of(history.operations.iter().filter(|operation| !operation.last))
     }
 
-    /// Counts these operations.
+    /// Counts the operations of one run.
     pub fn of<'a, W: Workload>(operations: impl Iterator<Item = &'a Operation<W>>) -> Self {
         // Naming a request is slow, so that happens only once for each kind.
         let mut kinds = Vec::new();
@@ -102,37 +109,48 @@ impl Successes {
         for (_, request, counts) in kinds {
             successes.count(&kind_name::<W>(request), counts);
         }
+
+        let is_large = successes.total().succeeded >= STRONG_RUN_SUCCESSES_MIN;
+        successes.strong_runs = u64::from(is_large && successes.supported().gap(1).is_none());
         successes
     }
 
     /// Adds operations of one kind.
     pub fn count(&mut self, kind: &str, counts: Counts) {
-        match self.0.get_mut(kind) {
+        match self.kinds.get_mut(kind) {
             Some(known) => known.add(counts),
-            None => _ = self.0.insert(kind.into(), counts),
+            None => _ = self.kinds.insert(kind.into(), counts),
         }
     }
 
     /// Adds the operations of other runs.
     pub fn add(&mut self, other: &Self) {
-        for (kind, counts) in &other.0 {
+        for (kind, counts) in &other.kinds {
             self.count(kind, *counts);
         }
+        self.strong_runs += other.strong_runs;
     }
 
     /// Whether nothing has been counted.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.kinds.is_empty()
     }
 
     /// Says what is missing, if the operations of this many runs are too little evidence.
     pub fn gap(&self, runs: u64) -> Option<String> {
+        // Some correct protocols block under most faults, but work whenever the faults are light.
+        let has_strong_runs =
+            self.strong_runs > 0 && self.strong_runs * STRONG_RUN_RATE_MIN >= runs;
+        if has_strong_runs && self.kinds.values().all(|counts| counts.succeeded > 0) {
+            return None;
+        }
+
         let total = self.total();
         if total.is_too_few(runs) {
             return Some(format!("{}, which is too few to check", total.describe("operation")));
         }
 
-        let (kind, counts) = self.0.iter().find(|(_, counts)| {
+        let (kind, counts) = self.kinds.iter().find(|(_, counts)| {
             counts.sent >= KIND_ATTEMPTS_MIN && counts.is_below(RATE_MIN, runs)
         })?;
         let noun = format!("{} operation", kind.escape_debug());
@@ -151,7 +169,7 @@ impl Successes {
 
     /// The kinds that the program has declared to be unsupported, and that never succeeded.
     pub fn unsupported(&self) -> impl Iterator<Item = &str> {
-        let kinds = self.0.iter().filter(|(_, counts)| is_unsupported(**counts));
+        let kinds = self.kinds.iter().filter(|(_, counts)| is_unsupported(**counts));
         kinds.map(|(kind, _)| kind.as_str())
     }
 
@@ -160,15 +178,15 @@ impl Successes {
     #[must_use]
     pub fn supported(&self) -> Self {
         let mut supported = self.clone();
-        supported.0.retain(|_, counts| !is_unsupported(*counts));
+        supported.kinds.retain(|_, counts| !is_unsupported(*counts));
 
         // One kind alone, such as reads without writes, leaves nothing to compare.
-        if supported.0.len() > 1 { supported } else { self.clone() }
+        if supported.kinds.len() > 1 { supported } else { self.clone() }
     }
 
     fn total(&self) -> Counts {
         let mut total = Counts::default();
-        self.0.values().for_each(|counts| total.add(*counts));
+        self.kinds.values().for_each(|counts| total.add(*counts));
         total
     }
 }
@@ -217,7 +235,7 @@ mod tests {
     #[test]
     fn a_small_sample_needs_a_higher_rate() {
         check(1, &[("read", 22, 160)], Some("only 22 of 160 operations succeeded"));
-        check(1, &[("read", 33, 99)], None);
+        check(1, &[("read", 32, 160)], None);
         check(1, &[("read", 100, 800)], None);
         check(1, &[("read", 100, 801)], Some("only 100 of 801 operations succeeded"));
         check(1, &[("read", 1, 2), ("write", 0, 3)], None);
@@ -228,6 +246,16 @@ mod tests {
     fn a_thousand_successes_are_enough_for_one_run_but_not_for_many() {
         check(1, &[("txn", 1_000, 50_000)], None);
         check(200, &[("txn", 1_000, 50_000)], Some("only 1000 of 50000 operations succeeded"));
+    }
+
+    #[test]
+    fn a_few_strong_runs_make_up_for_a_low_rate_but_not_for_a_missing_kind() {
+        let mut search = Successes { strong_runs: 5, ..successes(&[("txn", 900, 20_000)]) };
+        assert_eq!(search.gap(100), None);
+        assert!(search.gap(101).is_some());
+
+        search.add(&successes(&[("cas", 0, 50)]));
+        assert!(search.gap(100).is_some());
     }
 
     #[test]

@@ -289,7 +289,7 @@ pub(crate) struct World<'a> {
     hosts: Vec<Host>,
     clients: Vec<Client>,
     operations: Vec<Invocation>,
-    /// The operations whose outcomes are in the metrics.
+    /// The ordinary operations that have ended, without those that were sent on to the next node.
     counted: Vec<OperationId>,
     /// The messages that wait for the end of a partition.
     held: Vec<Envelope>,

@@ -242,6 +242,7 @@ impl<'a> World<'a> {
         self.recorder.event(self.now, lane, cause, EventKind::Complete { operation });
         let kind = answer.map_or(AnswerKind::Indefinite, |(_, kind)| kind);
         if client == USER {
+            self.counted.push(operation);
             self.count_outcome(operation, kind, self.now - begun);
             self.end_try(operation, kind, self.fate(operation, answer.is_some()));
         } else {
@@ -276,6 +277,7 @@ impl<'a> World<'a> {
             }
         }
         if is_ordinary && !asks_next {
+            self.counted.push(operation);
             self.watch_for_standstill(operation, kind);
         }
         let clients = u32::try_from(self.clients.len()).unwrap_or(u32::MAX);
@@ -327,7 +329,6 @@ impl<'a> World<'a> {
     }
 
     fn count_outcome(&mut self, operation: OperationId, kind: AnswerKind, took: u64) {
-        self.counted.push(operation);
         match kind {
             AnswerKind::Ok => {
                 self.metrics.ok += 1;

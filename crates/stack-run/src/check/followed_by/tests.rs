@@ -15,8 +15,9 @@ use crate::record::Entry;
 /// those that start with `?` get no response. Returns the check's result, and whether the client's
 /// request is said to write jobs.
 fn run(queries: &str) -> (CheckResult, bool) {
-    let system =
-        system("checks.a = { sql = 'select id from a', followed-by = 'db: INSERT jobs', with.body = '{}' }");
+    let system = system(
+        "checks.a = { sql = 'select id from a', followed-by = 'db: INSERT jobs', with.body = '{}' }",
+    );
     let Rule::FollowedBy(expected) = &system.checks.raw[0].rule else { panic!() };
     let (mut decoder, mut bytes) = (ConnectionDecoder::default(), BytesMut::new());
     frontend::startup_message([("user", "u")], &mut bytes).unwrap();

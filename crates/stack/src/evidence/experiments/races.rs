@@ -38,7 +38,8 @@ pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>
     }
     // The control run needs at least as many requests, and taking turns makes them slower.
     let factor = lab.system.hosts_in(Role::Client).count().clamp(2, 20) as u64 + 1;
-    let control_ms = Some(factor * lab.system.time / MS);
+    let time = lab.system.time.max(first.record.list_time);
+    let control_ms = Some(factor * time / MS);
     let recipe = Recipe {
         races: RaceRun::TakesTurns,
         control_ms,
