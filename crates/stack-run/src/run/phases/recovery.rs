@@ -42,8 +42,10 @@ pub(super) struct Scope {
 /// chance to show the damage.
 pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>, Halt> {
     finish_failover(run)?;
-    let (system, gap) =
-        (run.system, if run.recipe.is_long() || run.recipe.paced_recovery { GAP } else { 0 });
+
+    // At a slower pace, a failing request in a long list would seem to have been given up.
+    let is_paced = run.recipe.is_long() || run.recipe.paced_recovery;
+    let (system, gap) = (run.system, if is_paced && run.recipe.list_time() == 0 { GAP } else { 0 });
     run.until(system.recovery + scope.backoff, |run| run.world.unready_machine().is_none())?;
     if let Some(host) = run.world.unready_machine() {
         let (name, reason) = (system.name(host), run.world.output[host].reason());
@@ -55,8 +57,7 @@ pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>
         return Ok(None);
     }
     let (ready, mut should_wait) = (run.world.record.now, run.world.has_clients());
-    let full_pace = if run.recipe.is_long() { SECOND } else { QUICK_PATIENCE };
-    run.set_pace(full_pace + LIST_PATIENCE * run.recipe.list_time(), gap);
+    run.set_pace(if run.recipe.is_long() { SECOND } else { QUICK_PATIENCE }, gap);
     repeat_long_lists(run)?;
     loop {
         if should_wait {

@@ -29,7 +29,7 @@ fn patterns(call: &str, protocol: &str, payload: impl Fn(&str) -> String) -> Opt
     let [before, after] = [old, &new].map(|it| snapshot(&[it]));
     let link = learn(&own, &record, [&before, &after]).into_iter().next()?;
     let keys = link.to_toml(&own);
-    let pasted = system(&format!("{SERVERS}[checks.a]\nsql = 'x'\n{keys}"));
+    let pasted = system(&format!("{SERVERS}[checks.a]\nsql = 'select id from a'\n{keys}"));
     let Rule::FollowedBy(expected) = &pasted.checks.raw[0].rule else { panic!("{keys}") };
     let after = Vec::from_iter(link.source.new_values(&before, &after)).join("\n") + "\nold";
     let rows = Rows { source: "", before: "old", after: &after };

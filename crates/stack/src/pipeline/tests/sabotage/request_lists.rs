@@ -60,13 +60,17 @@ fn shop(bug: Bug) -> Script {
     })
 }
 
+fn fault_free() -> Options {
+    Options { kinds: Some(Vec::new()), ..options(0..1) }
+}
+
 fn losing_responses(short_runs: bool) -> Options {
     Options { kinds: Some(vec![FaultKind::LostResponse]), short_runs, shrink: 6, ..options(0..4) }
 }
 
 #[test]
 fn the_fault_free_run_checks_the_last_request() {
-    let test = |last, bug| test(&file(last), &options(0..1), &|| shop(bug));
+    let test = |last, bug| test(&file(last), &fault_free(), &|| shop(bug));
     check(test("expect = 200", Bug::None), 0, "POST /checkout/*: 2 × 200");
     check(test("expect = 200", Bug::Rejects), 1, "expected 200");
     check(test("retries = 0", Bug::Hangs), 2, "GET /page hangs");
@@ -95,7 +99,7 @@ fn a_request_that_is_never_sent_or_never_accepted_is_inconclusive() {
             "machines.app = 'x'
              clients.list.requests = [{{ post = '{{app}}/found' }}, {requests}]"
         );
-        test(&file, &options(0..1), &|| {
+        test(&file, &fault_free(), &|| {
             Box::new(|io, _, input| {
                 if let Input::Request(connection, request) = input {
                     io.respond(connection, if request.ends_with("/found") { 200 } else { 404 });
@@ -103,8 +107,8 @@ fn a_request_that_is_never_sent_or_never_accepted_is_inconclusive() {
             })
         })
     };
-    let skipped = "{ get = '{app}/form', capture.id = 'id' }, { get = '{app}/{id}' }";
-    check(test(skipped), 2, "list never sent GET /{id}");
+    let skipped = "{ get = '{app}/form', capture.task = 'id' }, { get = '{app}/{task}' }";
+    check(test(skipped), 2, "list never sent GET /{task}");
     check(test("{ put = '{app}/typo' }"), 2, "was always rejected");
     check(test("{ put = '{app}/typo', expect = 404 }"), 0, "passed");
 }
