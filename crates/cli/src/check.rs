@@ -145,7 +145,9 @@ fn judged(
     initial: &Value,
     options: &Check,
 ) -> Result<Judged> {
-    let judge = |reading: &Reading| judged_as_read(file, model, initial, options, reading);
+    let judge = |reading: &Reading| {
+        judged_as_read(file, model, initial, options, reading).map(require_evidence)
+    };
     let mut by_lines = judge(&options.reading)?;
     let caveats = by_lines.caveats.clone();
     let is_possible = caveats.disorder.is_some_and(|it| it.has_times) && file.is_file();
@@ -167,6 +169,14 @@ fn judged(
     let headline = headline(file, &by_lines, &options.reading);
     by_lines.verdict.remarks.extend(headline.map(|it| (remark::HEADLINE.into(), it)));
     Ok(by_lines)
+}
+
+/// Makes a valid history inconclusive if too few of its operations succeeded.
+fn require_evidence(mut judged: Judged) -> Judged {
+    if judged.verdict.validity() == Validity::Valid {
+        judged.verdict.undecided.extend(judged.held.evidence_gap());
+    }
+    judged
 }
 
 /// What has happened, if the id of the first finding does not say it.
@@ -235,9 +245,6 @@ fn judged_as_read(
     .map_err(|error| named(caveats::advised(error, &caveats)))?;
     verdict.remarks.extend(is_unnamed.then(|| (remark::ASSUMED.into(), UNNAMED.into())));
     caveats::qualify(&mut verdict, &caveats, object, &question);
-    if verdict.validity() == Validity::Valid {
-        verdict.undecided.extend(held.evidence_gap());
-    }
     let operations = held.len() as u64;
     let verdict = match stopped {
         None => verdict,

@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use splitbrain_core::moves::Moves;
-use splitbrain_core::{DiskLoss, Finding, NodeId, OperationId, Time, Trace, Verdict, remark};
+use splitbrain_core::{DiskLoss, Finding, NodeId, Time, Trace, Verdict, remark};
 
 use crate::measures::Measures;
 use crate::recipe::stream;
@@ -289,8 +289,6 @@ pub(crate) struct World<'a> {
     hosts: Vec<Host>,
     clients: Vec<Client>,
     operations: Vec<Invocation>,
-    /// The ordinary operations that have ended, without those that were sent on to the next node.
-    counted: Vec<OperationId>,
     /// The messages that wait for the end of a partition.
     held: Vec<Envelope>,
     faults: Vec<FaultState>,
@@ -379,7 +377,6 @@ impl<'a> World<'a> {
             hosts: NodeId::all(config.nodes).map(|node| Host::new(recipe, node)).collect(),
             clients: (0..clients).map(Client::new).collect(),
             operations: Vec::new(),
-            counted: Vec::new(),
             held: Vec::new(),
             faults: vec![FaultState::PENDING; recipe.faults.len()],
             recorder: Recorder::new(config.nodes, detail),
@@ -601,7 +598,7 @@ impl<'a> World<'a> {
         let advice = self.cluster.advice().into_iter().chain(self.why_it_stands_still(&verdict));
         verdict.remarks.extend(advice.map(|text| (remark::ADVICE.into(), text)));
         self.metrics.take_from(&verdict);
-        self.metrics.successes = self.cluster.operations().successes(&self.counted);
+        self.metrics.successes = self.successes();
         let wrong = verdict.findings.first().filter(|_| self.users.is_none());
         let wrong = wrong.and_then(|finding| self.wrong_answer(finding));
         let digest = self.recorder.digest();

@@ -268,12 +268,7 @@ pub enum Event {
     /// The response on this connection reports an error, despite its status.
     Rejected(ConnectionId),
     /// A client has moved past this position of its request list, with this last connection.
-    ListStep {
-        host: HostId,
-        position: usize,
-        step: ListStep,
-        connection: Option<ConnectionId>,
-    },
+    ListStep(HostId, usize, ListStep, Option<ConnectionId>),
     /// A request list got a status that it does not expect.
     Unexpected {
         host: HostId,

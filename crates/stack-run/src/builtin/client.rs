@@ -261,8 +261,7 @@ impl<'a> Client<'a> {
     }
 
     fn report_step(&mut self, connection: Option<ConnectionId>, step: ListStep) {
-        let (host, position) = (self.host, self.position);
-        self.events.push_back(Event::ListStep { host, position, step, connection });
+        self.events.push_back(Event::ListStep(self.host, self.position, step, connection));
     }
 
     fn report(&mut self, step: Step) {

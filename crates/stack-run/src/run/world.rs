@@ -263,9 +263,7 @@ impl<'a> World<'a> {
             Event::Hook(event) => self.on_hook_event(event),
             Event::Expected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Success),
             Event::Rejected(id) => self.calls.set_outcome(&mut self.record, id, Outcome::Rejected),
-            Event::ListStep { host, position, step, connection } => {
-                self.on_list_step(host, position, step, connection);
-            }
+            Event::ListStep(host, at, step, id) => self.on_list_step(host, at, step, id),
             Event::Unexpected { host, message, may_be_fault } => {
                 return Some(WorldEvent::Unexpected { host, message, may_be_fault });
             }

@@ -10,6 +10,7 @@
 use std::collections::VecDeque;
 use std::panic::Location;
 
+use splitbrain_core::evidence::Successes;
 use splitbrain_core::{EventKind, Finding, NodeId, OperationId, ProcessId, Stamp, Time, file_of};
 
 use super::adversary::Event;
@@ -75,6 +76,8 @@ pub(super) struct Invocation {
     /// The node that answered, and the number of its start, to recognise a second answer.
     pub(super) answered: Option<(NodeId, u32)>,
     pub(super) event: Cause,
+    /// Whether it is an ordinary operation that has ended, and was not sent on to the next node.
+    pub(super) is_evidence: bool,
 }
 
 impl<'a> World<'a> {
@@ -143,6 +146,7 @@ impl<'a> World<'a> {
             ended: None,
             answered: None,
             event,
+            is_evidence: false,
         });
         let timeout = match is_health_check {
             true => self.health.timeout(),
@@ -242,7 +246,7 @@ impl<'a> World<'a> {
         self.recorder.event(self.now, lane, cause, EventKind::Complete { operation });
         let kind = answer.map_or(AnswerKind::Indefinite, |(_, kind)| kind);
         if client == USER {
-            self.counted.push(operation);
+            self.operations[operation.index()].is_evidence = true;
             self.count_outcome(operation, kind, self.now - begun);
             self.end_try(operation, kind, self.fate(operation, answer.is_some()));
         } else {
@@ -277,7 +281,7 @@ impl<'a> World<'a> {
             }
         }
         if is_ordinary && !asks_next {
-            self.counted.push(operation);
+            self.operations[operation.index()].is_evidence = true;
             self.watch_for_standstill(operation, kind);
         }
         let clients = u32::try_from(self.clients.len()).unwrap_or(u32::MAX);
@@ -318,6 +322,13 @@ impl<'a> World<'a> {
             }
             self.schedule_next_request(client);
         }
+    }
+
+    /// How the operations that count as evidence have ended.
+    pub(super) fn successes(&self) -> Successes {
+        let operations = (0..).map(OperationId).zip(&self.operations);
+        let counted = operations.filter(|(_, invocation)| invocation.is_evidence).map(|(id, _)| id);
+        self.cluster.operations().successes(&Vec::from_iter(counted))
     }
 
     pub(super) fn count_request(&mut self, operation: OperationId) {

@@ -154,6 +154,7 @@ impl World<'_> {
             ended,
             answered,
             event,
+            is_evidence: false,
         });
         self.events.push(self.now + timeout, NO_EVENT, Due::TimeOut { operation });
         self.input(node, Input::Request(operation), sent);
