@@ -36,10 +36,9 @@ pub(crate) fn approve_program(recipe: &Recipe, consent: Consent) -> Result<()> {
     consent.ask(risk, &names)
 }
 
-/// A `system.toml` is the user's own if they have tested it, or if it is part of the project that
-/// they are in. A saved run has no say in either.
+/// A `system.toml` is the user's own if they have tested it. A saved run has no say in that.
 pub(crate) fn is_own_system(file: &Path) -> bool {
-    Code::system(file).is_known() || is_committed(file)
+    Code::system(file).is_known()
 }
 
 pub(crate) fn ask_about_system(file: &Path, consent: Consent) -> Result<()> {
@@ -50,7 +49,7 @@ pub(crate) fn ask_about_system(file: &Path, consent: Consent) -> Result<()> {
 }
 
 /// Whether the Git repository around the current directory has this file.
-fn is_committed(file: &Path) -> bool {
+pub(crate) fn is_committed(file: &Path) -> bool {
     let mut git = Command::new("git");
     // A repository's own settings can name a program that watches its files.
     git.args(["-c", "core.fsmonitor=false", "--literal-pathspecs", "ls-files", "--error-unmatch"]);

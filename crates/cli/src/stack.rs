@@ -117,6 +117,7 @@ pub(crate) fn replay(
         rows: options.events,
         json: options.json,
         is_own: &received::is_own_system,
+        is_committed: &received::is_committed,
         ask: &|file| received::ask_about_system(file, consent),
         build: &|file| build_service(file, consent),
     };

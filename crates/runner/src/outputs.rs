@@ -11,6 +11,9 @@ use crate::error::{Result, bail};
 
 /// How much of a file is read to recognize its kind.
 const START_BYTES: u64 = 4096;
+/// What the start of one of splitbrain's own pages or drawings contains.
+const REPORT_MARKS: [&str; 2] =
+    ["default-src 'none'; style-src 'unsafe-inline'\">", "class=\"sb\""];
 
 /// A kind of output that can be recognized by its start.
 #[derive(Clone, Copy, Debug)]
@@ -29,7 +32,7 @@ impl Kind {
     const fn name(self) -> &'static str {
         match self {
             Self::Junit => "a JUnit report",
-            Self::Report => "an HTML or SVG report",
+            Self::Report => "an earlier report",
             Self::Baseline => "a baseline",
             Self::Executable => "a compiled program",
         }
@@ -43,7 +46,7 @@ impl Kind {
         let is_markup = text.trim_start().starts_with('<');
         match self {
             Self::Junit => is_markup && text.contains("<testsuite"),
-            Self::Report => is_markup,
+            Self::Report => is_markup && REPORT_MARKS.iter().any(|mark| text.contains(mark)),
             Self::Baseline => text.contains("splitbrain-baseline"),
             Self::Executable => start.starts_with(ELF) || start.starts_with(MACH_O),
         }

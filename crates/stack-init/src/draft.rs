@@ -85,7 +85,7 @@ pub(crate) fn of(project: &Project) -> Result<Option<Draft>> {
     servers.iter().filter(|it| it.primary.is_none()).for_each(|it| writer.initialize(it));
     writer.setup();
     let requests = writer.client(&client, &entry.name);
-    let Writer { mut document, mut rows, .. } = writer;
+    let Writer { document, mut rows, .. } = writer;
     rows.extend(skipped.iter().map(|it| (it.name.clone(), format!("left out: {}", it.reason))));
     let own_files =
         apps.iter().flat_map(|it| [&it.package.manifest].into_iter().chain(&it.env_files));

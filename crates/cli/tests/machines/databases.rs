@@ -140,3 +140,19 @@ fn every_write_gets_a_trial_whatever_the_budget() {
     let here = box_office("budget", &database, 0, &[&["rename/{unique}", "ticket/{unique}"]]);
     check(&here, TRIALS, 1, &["RACE-DATA", "POST /ticket/*"]);
 }
+
+#[test]
+fn a_sqlite_file_that_two_instances_would_share_is_inconclusive() {
+    let here = box_office("unshared", SQLITE, 0, &[&["ticket/{unique}"]]);
+    edit(&here, "system.toml", "machines.app =", "machines.app.copies = 2\nmachines.app.run =");
+    check(&here, TRIALS, 2, &["venue.db: several machines write to it"]);
+}
+
+#[test]
+fn a_check_sees_the_files_that_a_service_has_written() {
+    let command = r#"test \"$(sqlite3 venue.db 'select count(*) from tickets')\" = 0"#;
+    let database = format!("{SQLITE}\nchecks.empty = {{ run = \"{command}\", within = '0s' }}");
+    let here = box_office("checked", &database, 0, &[&["ticket/{unique}"]]);
+    check(&here, "sim system.toml --seed 0 --shrink 0", 1, &["CHECK-FAILED"]);
+    assert!(!here.join("venue.db").exists());
+}

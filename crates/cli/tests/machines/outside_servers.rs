@@ -28,6 +28,10 @@ fn chaos_starts_only_with_allowed_addresses() {
     assert!(!text.contains("s3cret") && !text.contains("CACHE_URL"), "{text}");
     assert!(!here.join("started").exists());
 
+    // A program may load that file by itself.
+    write(&here, "system.toml", &CONFIG.replace("env-file = \".env\"", ""));
+    check(&here, "chaos system.toml", 3, &["DATABASE_URL points to db.invalid:5432"]);
+
     write(&here, "system.toml", &format!("{CONFIG}test.allow-addresses = ['http://db.invalid']"));
     check(&here, "chaos system.toml", 3, &["hosts with optional ports"]);
 

@@ -76,6 +76,10 @@ fn a_received_system_needs_consent_until_it_is_committed() {
 
     assert_eq!(run(&here, "rm -rf service/.git; git add service").0, 0);
     check(&here, &format!("replay {test}"), 1, &["CHECK-FAILED"]);
+
+    // The repository may be a clone of a stranger's, and a build is not confined.
+    write(&here, "service/system.toml", &format!("machines.built.build = '.'\n{FAILING}"));
+    check(&here, &format!("replay {test}"), 3, &[CONSENT]);
 }
 
 #[test]

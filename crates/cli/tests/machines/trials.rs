@@ -146,13 +146,11 @@ fn a_race_in_a_file_is_shown_with_its_write() {
 }
 
 #[test]
-fn a_file_that_nothing_reads_back_is_inconclusive_unless_a_check_may_judge_it() {
+fn a_file_that_nothing_reads_back_is_inconclusive_despite_an_unrelated_check() {
     let here = club("gaps", "", r#"{ post = "{app}/vote/{unique}" }"#);
-    check(&here, TRIALS, 2, &["what POST /vote/* writes: it is in the files of app"]);
-
-    edit(&here, "system.toml", "env.FIXED", "checks.up = 'curl -s {app}/votes/a'\nenv.FIXED");
+    edit(&here, "system.toml", "env.FIXED", "checks.up = 'curl -sf {app}/votes/a'\nenv.FIXED");
     fix(&here);
-    check(&here, &format!("{TRIALS} --verbose"), 0, &["not tested what POST /vote/* writes"]);
+    check(&here, TRIALS, 2, &["what POST /vote/* writes: it is in the files of app"]);
 }
 
 #[test]

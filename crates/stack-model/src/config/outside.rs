@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 use anyhow::{Result, bail};
 use splitbrain_check::show::visible::shown;
 
-use super::dotenv::Variables;
+use super::context::read_limited;
+use super::dotenv::{self, Variables};
 use super::fields::{Entry, Parsed};
 use super::model::{Command, Program, System};
 use super::template::{Field, Own, Placeholder, Template};
@@ -92,7 +93,14 @@ fn addresses_of(system: &System, program: &Program) -> Vec<(String, Address)> {
 /// What a version of a program gets, with stand-ins for the placeholders.
 fn variables_of(system: &System, program: &Program, version: usize) -> Variables {
     let changes = &program.versions[..version];
-    let mut variables = changes.last().map_or(&program.context, |it| &it.context).variables.clone();
+    let context = changes.last().map_or(&program.context, |it| &it.context);
+
+    // A library that loads this file leaves the variables alone that are already set.
+    let directory = context.directory.as_ref().unwrap_or(&system.directory);
+    let own_file = read_limited(&directory.join(".env")).unwrap_or_default();
+    let mut variables = dotenv::parse(&own_file, &Variables::new()).unwrap_or_default();
+
+    variables.extend(context.variables.clone());
     if program.listens {
         variables.insert("PORT".into(), OWN_PORT.to_string());
     }

@@ -1,7 +1,6 @@
 //! Reads the `[races]` table.
 
 use super::fields::{Entry, Fields, Parsed};
-use super::model::System;
 
 #[derive(Default, Debug)]
 pub struct Races {
@@ -51,13 +50,6 @@ impl Races {
 
     pub fn unmatched_included(&self, names: &[String]) -> impl Iterator<Item = &String> {
         unmatched(&self.included, names)
-    }
-}
-
-impl System {
-    /// Whether a check may see data that is not in a SQL database.
-    pub fn has_checks_beyond_sql(&self) -> bool {
-        self.checks.iter().any(|check| !check.is_query)
     }
 }
 

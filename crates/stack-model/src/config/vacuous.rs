@@ -66,12 +66,14 @@ fn is_always_empty(words: &[String]) -> bool {
         let pattern = format!(r" (where|and) ({condition})( and | order | limit |$)");
         Regex::new(&pattern).expect("the pattern is valid")
     });
-    let has = |wanted: &str| words.iter().any(|word| word == wanted);
-    let text = words.join(" ");
+    let text = words.join(" ").replace(" is not ", " is ");
+    let has = |wanted: &str| text.split(' ').any(|word| word == wanted);
 
     // Each of these can bring back rows that the condition has removed.
-    let has_other_rows = ["or", "union", "case", "between", "join", "not"].into_iter().any(has);
-    text.ends_with(" limit 0") || NEVER_TRUE.is_match(&text) && !has_other_rows
+    let has_other_rows = ["or", "union", "case", "between", "not"].into_iter().any(has);
+    // An outer join also keeps the rows that fail its own condition.
+    let filter = text.find(" where ").map_or("", |start| &text[start..]);
+    text.ends_with(" limit 0") || NEVER_TRUE.is_match(filter) && !has_other_rows
 }
 
 fn is_distinct(words: &[String]) -> bool {
@@ -83,11 +85,11 @@ fn of_command(source: &str, rule: &Rule) -> Option<&'static str> {
     static PATTERNS: LazyLock<[Regex; 6]> = LazyLock::new(|| {
         [
             r#"'[^']*'|"[^"]*"|(?m:(?:^|\s)#.*)"#,
-            r"\b(exit|return) [^0]|\bexit\s*($|[;)}\n])|\bexec |\bset -\w*e|errexit|pipefail|&&|<<",
+            r"\b(exit|return) [^0]|\bexit\s*($|[;)}\n])|\bexec |\bset -\w*e|errexit|pipefail|<<",
             r"(^|[;|\n])\s*(true|:|exit 0|(echo|printf|sleep)\b[^;&|\n]*)$|\|\s*(cat|tee|head|tail|wc|sort|uniq)\b[^;&|\n]*$",
             r#"^(test|\[) [\w\s=!'"-]*\]?$"#,
             r"^(psql|mysql|mariadb|sqlite3|redis-cli|curl) [^;&|<\n]*$",
-            r"(?i)^curl\b.* (-\w*f|--fail)|^redis-cli\b.* -e\b| -\w*f\b|--file|\b(assert|raise|signal|call|source|read)\b|/ ?(case|count|\()",
+            r"(?i)^curl\b.* (-\w*f|--fail)|^redis-cli\b.* -e\b| -\w*f\b|--file|\b(assert|raise|signal|call|source|read)\b|/ ?(case|count|\()|select [\w.]+\([^()]*\)\s*;?['\x22]",
         ]
         .map(|pattern| Regex::new(pattern).expect("the patterns are valid"))
     });
@@ -115,7 +117,7 @@ fn of_command(source: &str, rule: &Rule) -> Option<&'static str> {
             Some("it only compares constants")
         }
         Rule::Passes if only_prints.is_match(command) && !reports_errors.is_match(source) => Some(
-            "it prints a result, but only its exit code counts. Use `sql`, or pipe the result to grep",
+            "it prints a result, but only its exit code counts. Use `sql` or `curl -f`, or pipe the result to grep",
         ),
         Rule::Passes => None,
     }
@@ -152,6 +154,11 @@ mod tests {
                 ("with old as (select 1) delete from debts", "not a query"),
                 ("select * from debts where paid = NULL", "whatever the data"),
                 ("select * from debts where 1=0 order by id;", "whatever the data"),
+                (
+                    "select * from a left join b on a.id = b.id where b.id = null",
+                    "whatever the data",
+                ),
+                ("select * from a left join b on a.id = b.id and b.id = null", ""),
                 ("select * from debts limit 0", "whatever the data"),
                 ("-- debts\nselect * from debts where paid is null", ""),
                 ("select * from debts where sum > 0 or paid = null", ""),
@@ -176,6 +183,8 @@ mod tests {
             ("./check | tee log", "always exits with 0"),
             ("./check; echo 'a;b';", "always exits with 0"),
             ("./check || echo bad", "always exits with 0"),
+            ("./check && echo ok || echo bad", "always exits with 0"),
+            ("psql {db} -c 'select assert_balanced()'", ""),
             ("test 1 = 1", "constants"),
             ("curl {db}", "only its exit code"),
             ("psql {db} -c 'select * from debts;'", "only its exit code"),

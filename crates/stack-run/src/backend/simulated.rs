@@ -11,7 +11,7 @@ use splitbrain_core::DiskLoss;
 use splitbrain_machine::hooks::{Observation, TerminalRequest, Waiting};
 use splitbrain_machine::wire::{self, Effect, Input, Kind as Packet, Order, Segment, Setup, What};
 use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
-use splitbrain_stack_model::config::{System, Target};
+use splitbrain_stack_model::config::{Check, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::time::{MS, SECOND};
 use typed_index_collections::TiVec;
@@ -43,6 +43,8 @@ pub(crate) struct Simulated<'a> {
     events: VecDeque<Event>,
     terminal: Terminal,
     volumes: Volumes,
+    /// The private files that the services have written in this run, oldest first.
+    service_layers: Vec<PathBuf>,
     _core: Core,
 }
 
@@ -63,6 +65,8 @@ struct Host {
     is_paused: bool,
     awaits_input: bool,
     is_disk_full: bool,
+    /// Whether the services have written files since its machine was created.
+    has_old_files: bool,
     /// How far its wall clock is ahead, in nanoseconds.
     clock_shift: i64,
     doze: Option<Doze>,
@@ -103,6 +107,7 @@ impl<'a> Simulated<'a> {
             events,
             terminal: Terminal::default(),
             volumes: Volumes::default(),
+            service_layers: Vec::new(),
             _core,
         }
     }
@@ -152,6 +157,11 @@ impl<'a> Simulated<'a> {
         aliases
     }
 
+    fn layers(&self, host: HostId) -> Vec<PathBuf> {
+        let of_services = self.service_layers.iter().filter(|_| self.sees_files_of_services(host));
+        self.disks.layers(host).into_iter().chain(of_services.cloned()).collect()
+    }
+
     fn setup(&self, host: HostId, launch: &Launch) -> Setup {
         let System { hosts, programs, directory, .. } = self.system;
         let operator = (Some(host) == self.system.operator).then(|| "operator".into());
@@ -185,7 +195,7 @@ impl<'a> Simulated<'a> {
             paths,
             revision: self.system.revision,
             date: self.system.date.map(u64::from),
-            layers: self.disks.layers(host),
+            layers: self.layers(host),
             bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
             timer_slack: self.timer_slack(host),
             watches_files: self.observations.is_some() && !is_known,
@@ -229,6 +239,36 @@ impl<'a> Simulated<'a> {
         let machine = Machine::new(&Setup { files, ..self.setup(host, launch) });
         self.hosts[host].machine = Some(machine.map_err(|why| anyhow!(why))?);
         _ = std::fs::remove_dir_all(snapshot);
+        Ok(())
+    }
+
+    /// A check's command may read a service's log or database, as it would without a simulator.
+    fn sees_files_of_services(&self, host: HostId) -> bool {
+        let is_command = |check: &Check| check.host == Some(host) && !check.is_query;
+        self.system.program(host).container.is_none() && self.system.checks.iter().any(is_command)
+    }
+
+    /// Saves what the services have written since the last call. The checks then need new machines.
+    fn collect_files_of_services(&mut self) -> Result<()> {
+        let system = self.system;
+        let is_on_host = |host: &HostId| {
+            system.program(*host).is_service() && system.program(*host).container.is_none()
+        };
+
+        let known = self.service_layers.len();
+        for service in system.hosts.keys().filter(is_on_host) {
+            let layer = self.disks.snapshot();
+            self.try_ask(service, What::SaveLayer(layer.clone()))?;
+            // Besides its files, a layer has a manifest.
+            match std::fs::read_dir(&layer).map_or(0, Iterator::count) {
+                0 | 1 => _ = std::fs::remove_dir_all(layer),
+                _ => self.service_layers.push(layer),
+            }
+        }
+
+        if self.service_layers.len() > known {
+            self.hosts.iter_mut().for_each(|host| host.has_old_files = true);
+        }
         Ok(())
     }
 
@@ -365,6 +405,12 @@ impl<'a> Simulated<'a> {
     }
 }
 
+impl Drop for Simulated<'_> {
+    fn drop(&mut self) {
+        self.service_layers.iter().for_each(|layer| _ = std::fs::remove_dir_all(layer));
+    }
+}
+
 impl Backend for Simulated<'_> {
     fn now(&self) -> u64 {
         self.now
@@ -391,6 +437,12 @@ impl Backend for Simulated<'_> {
     }
 
     fn start(&mut self, host: HostId, mut launch: Launch) -> Result<()> {
+        if self.sees_files_of_services(host) {
+            self.collect_files_of_services()?;
+            if std::mem::take(&mut self.hosts[host].has_old_files) {
+                self.signal(host, Signal::ResetDisk);
+            }
+        }
         if let Some(owner) = self.system.program(host).disk_of {
             self.clone_disk(owner, host, &launch)?;
         } else if self.hosts[host].machine.is_none() {

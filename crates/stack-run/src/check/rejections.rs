@@ -129,7 +129,14 @@ pub(crate) fn is_wrongly_accepted(
         .recently_disturbed()
         .any(|(position, call)| position != list.position() && is_dependency(position, call))
         || is_rate_limit && was_retried(record, request);
-    request.code().starts_with('2') && !is_explained
+
+    // Another client may write what this one reads.
+    let others = record.lists.iter().filter(|(host, _)| **host != request.from);
+    let mut failures = others.flat_map(|(_, list)| list.recently_disturbed());
+    let is_up_to_other =
+        failures.any(|(position, call)| call.is_some() && is_dependency(position, call));
+
+    request.code().starts_with('2') && !is_explained && !is_up_to_other
 }
 
 fn was_retried(record: &Record, request: &Call) -> bool {

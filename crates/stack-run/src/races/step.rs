@@ -28,6 +28,9 @@ pub struct Step {
     /// Whether it is a read that leaves nothing behind, so that later steps don't need it.
     pub is_optional: bool,
     pub(crate) returns_json: bool,
+    /// Its latest response, and whether that differs from the first user's.
+    pub(crate) content: Option<Fact>,
+    pub(crate) has_varied: bool,
     pub(crate) footprint: Footprint,
     /// What it changed for the first user, and for the second.
     pub facts: [Vec<Fact>; 2],

@@ -32,6 +32,8 @@ pub struct ReplayOptions<'a> {
     pub json: bool,
     /// Whether a `system.toml` is the user's own.
     pub is_own: &'a dyn Fn(&Path) -> bool,
+    /// Whether it is part of the project around the current directory, which may be a stranger's.
+    pub is_committed: &'a dyn Fn(&Path) -> bool,
     /// Fails unless the user agrees to run someone else's `system.toml`.
     pub ask: &'a dyn Fn(&Path) -> Result<()>,
     /// Compiles the programs of a `system.toml`, if that is splitbrain's job.
@@ -64,7 +66,7 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
     };
 
     if !(options.is_own)(&saved.recipe.file) {
-        saved.is_confined = can_be_confined(&saved.recipe.file)?;
+        saved.is_confined = can_be_confined(&saved.recipe.file, options)?;
         if !saved.is_confined {
             (options.ask)(&saved.recipe.file)?;
         }
@@ -87,10 +89,11 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
 }
 
 /// Whether a `system.toml` that may be someone else's can run without a question. The user has
-/// chosen the current directory, and the simulator confines everything but an image's build.
-fn can_be_confined(file: &Path) -> Result<bool> {
+/// chosen the current project, and the simulator confines everything but an image's build.
+fn can_be_confined(file: &Path, options: &ReplayOptions<'_>) -> Result<bool> {
     let is_here = fs::canonicalize(file)?.parent() == Some(&fs::canonicalize(".")?);
-    Ok(is_here && !config::builds_images(&config::read_limited(file)?))
+    let is_chosen = is_here || (options.is_committed)(file);
+    Ok(is_chosen && !config::builds_images(&config::read_limited(file)?))
 }
 
 /// The inner error says why the run can only be shown.

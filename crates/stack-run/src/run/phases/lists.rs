@@ -22,7 +22,8 @@ pub(super) fn finish_lists(run: &mut Run<'_>) -> Result<(), Halt> {
     }
 
     wait_for_passes(run, 2)?;
-    run.world.record.list_time = run.world.now() - run.world.record.begin;
+    let record = &mut run.world.record;
+    record.list_time = record.list_time.max(record.now - record.begin);
     Ok(())
 }
 

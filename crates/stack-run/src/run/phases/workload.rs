@@ -85,9 +85,11 @@ pub(super) fn run_first_repetitions(run: &mut Run<'_>) -> Result<(), Halt> {
             run.system.program(host).name,
             duration(FIRST_REPETITIONS_MAX)
         ),
-        None if seconds * SECOND > 2 * run.system.time => format!(
-            "faults may miss the later requests of a repeated client. To reach them, set time = \"{seconds}s\" under [test]"
-        ),
+        // As for a long request list, the runs with faults get enough time to reach its end.
+        None if seconds * SECOND > 2 * run.system.time => {
+            run.world.record.list_time = run.world.record.list_time.max(seconds * SECOND);
+            return Ok(());
+        }
         None => return Ok(()),
     };
     run.world.warn(Warning::SlowRepetition, text);

@@ -14,7 +14,7 @@ use splitbrain_stack_model::config::{Program, System};
 use super::identity::hash;
 
 /// Logs and temporary files, which appear next to the code and differ for each worker.
-const LOG_EXTENSIONS: [&str; 6] = ["err", "log", "new", "out", "pyc", "txt"];
+const LOG_EXTENSIONS: [&str; 5] = ["err", "log", "new", "out", "pyc"];
 /// Only the JSON of a campaign's verdict has this key.
 const IN_VERDICT: &str = "\"seeds_missing\"";
 const CHUNK_BYTES: u64 = 1 << 20;
@@ -86,9 +86,10 @@ fn fingerprint(path: &Path) -> Option<u64> {
         let mut chunk = Vec::new();
         file.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk).ok()?;
 
-        let is_verdict =
-            chunk.starts_with(b"{") && String::from_utf8_lossy(&chunk).contains(IN_VERDICT);
-        if chunk.is_empty() || is_verdict {
+        let has = |text: &str| String::from_utf8_lossy(&chunk).contains(text);
+        let is_verdict = chunk.starts_with(b"{") && has(IN_VERDICT);
+        let is_junit = chunk.starts_with(b"<") && has("<testsuite");
+        if chunk.is_empty() || is_verdict || is_junit {
             return total;
         }
         total = Some(Fingerprint::of(&(total, chunk)).0);

@@ -27,8 +27,11 @@ use crate::run::monitor::{SlowRequest, TrialNews};
 use crate::run::phases::startup::bring_up_all;
 use crate::run::result::Halt;
 
-/// How many requests of a client program are recorded.
-const RECORDED_MAX: u32 = 40;
+/// A client program that loops is recorded for at least this many requests, and until none of the
+/// last ones is of a new kind. A repeated one is recorded to its end.
+const RECORDED_MIN: u32 = 40;
+const WITHOUT_NEWS_MIN: usize = 30;
+const SUITE_TIME_MAX: u64 = 120 * SECOND;
 /// A webhook may cause further ones without end.
 const WEBHOOKS_MAX: usize = 8;
 /// A request that takes less real time is not worth a warning, even if the others are faster.
@@ -107,8 +110,10 @@ fn record_program(run: &mut Run<'_>, host: HostId) -> Result<Vec<Request>, Halt>
     run.world.transcript = Some(Vec::new());
     run.clients.observe_only(host);
     run.world.start(host);
-    run.until(5 * SECOND + run.system.time, |run| {
-        !run.world.hosts[host].is_running || run.clients.requests_of(host) > RECORDED_MAX
+    let is_suite = run.system.program(host).repeats;
+    let time = if is_suite { SUITE_TIME_MAX } else { 5 * SECOND + run.system.time };
+    run.until(time, |run| {
+        !run.world.hosts[host].is_running || !is_suite && has_seen_enough(run, host)
     })?;
     if run.world.hosts[host].is_running {
         run.world.kill(host, DiskLoss::KeepAll);
@@ -140,6 +145,15 @@ fn record_program(run: &mut Run<'_>, host: HostId) -> Result<Vec<Request>, Halt>
         Some(Recorded { name, machine, request: request?, response: response? })
     });
     Ok(request_list(&Vec::from_iter(recorded)))
+}
+
+fn has_seen_enough(run: &Run<'_>, host: HostId) -> bool {
+    if run.clients.requests_of(host) <= RECORDED_MIN {
+        return false;
+    }
+    let kinds = Vec::from_iter(run.world.calls_of(host).map(|call| &call.kind));
+    let (earlier, latest) = kinds.split_at(kinds.len().saturating_sub(WITHOUT_NEWS_MIN));
+    latest.iter().all(|kind| earlier.contains(kind))
 }
 
 /// Sends the first `count` steps, with a new user for each client. Returns the real time of each.
@@ -192,6 +206,8 @@ fn send_step(
     let facts = driver.facts(&before, id.0, true)?;
     let step = &mut driver.steps[position];
     step.footprint.written.extend(driver.database.uncompared_changes(&before));
+    let content = std::mem::replace(&mut step.content, reply.content.clone());
+    step.has_varied = pass > 0 && content != step.content;
     step.has_cookie_header |= response.header("set-cookie").is_some();
     (step.facts[pass], step.has_succeeded) = (facts, step.has_succeeded || reply.is_success());
     step.is_optional = (pass == 0 || step.is_optional) && !may_write && user.knows_only(&earlier);

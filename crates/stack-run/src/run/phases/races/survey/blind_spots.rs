@@ -6,12 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_check::show::visible::listed;
+use splitbrain_machine::wire::DISK;
 use splitbrain_stack_model::collect::set_of;
+use splitbrain_stack_model::config::{Rule, System};
 
 use crate::races::gaps::some_of;
 use crate::races::objects::is_login;
 use crate::races::step::{Step, Uncompared};
-use crate::races::tables::Table;
+use crate::races::tables::{Location, Table};
+use crate::races::trial::Trials;
 use crate::run::phases::races::database::Database;
 use crate::run::phases::races::driver::Driver;
 use crate::run::result::Halt;
@@ -72,26 +75,77 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
         totals.note_uncompared(format!("{name:?} from `include` under [races]: no table matches"));
     }
 
-    let mut reasons = BTreeMap::<_, BTreeSet<_>>::new();
-    for (position, step) in steps.iter().enumerate().filter(|(_, it)| !races.ignores(&it.name)) {
-        if let Some(reason) = why_uncompared(database, steps, position) {
-            reasons.entry(reason).or_default().insert(step.name.clone());
-        }
-    }
-    for (reason, requests) in reasons {
-        let sentence = format!("what {} writes: {reason}", some_of(requests.into_iter()));
-        match system.has_checks_beyond_sql() {
-            true => _ = totals.not_tested.insert(sentence),
-            false => totals.note_uncompared(sentence),
-        }
-    }
-
+    note_uncompared_writes(system, database, steps, totals);
+    note_unshared_files(database, totals);
     if totals.uncompared.is_empty() {
         totals.not_tested.extend(uncompared_stores(database, steps));
     }
     totals.not_tested.extend(unseen_commits(steps, &database.tables));
     let repeated = steps.iter().filter(|it| it.has_succeeded || it.expects_rejection());
     totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
+}
+
+fn note_uncompared_writes(
+    system: &System,
+    database: &Database,
+    steps: &[Step],
+    totals: &mut Trials,
+) {
+    let mut reasons = BTreeMap::<_, BTreeSet<_>>::new();
+    for (position, step) in steps.iter().enumerate() {
+        let Some(reason) = why_uncompared(database, steps, position) else { continue };
+        let is_excused = seems_stateless(step) || is_checked(system, step);
+        if !system.races.ignores(&step.name) {
+            reasons.entry((reason, is_excused)).or_default().insert(step.name.clone());
+        }
+    }
+
+    for ((reason, is_excused), requests) in reasons {
+        let sentence = format!("what {} writes: {reason}", some_of(requests.into_iter()));
+        if is_excused {
+            totals.not_tested.insert(sentence);
+        } else {
+            totals.note_uncompared(sentence);
+        }
+    }
+}
+
+/// Whether nothing shows that a request stores anything: it gives every user the same response
+/// without a call, or it only fills a cache with what it has read elsewhere.
+fn seems_stateless(step: &Step) -> bool {
+    let is_cache = |store: &Uncompared| matches!(store, Uncompared::Server(_));
+    let fills_cache = !step.uncompared.is_empty()
+        && step.uncompared.keys().all(is_cache)
+        && step.footprint.written == step.consulted
+        && step.footprint.touched.len() > step.consulted.len();
+    step.calls == 0 && !step.has_varied || fills_cache
+}
+
+/// Whether a check judges the clients' operations, or names a server that the step writes to.
+fn is_checked(system: &System, step: &Step) -> bool {
+    system.checks.iter().filter(|check| !check.is_query).any(|check| {
+        let names_server = step.uncompared.keys().any(|store| {
+            matches!(store, Uncompared::Server(name) if check.source.contains(&format!("{{{name}")))
+        });
+        names_server || !matches!(check.rule, Rule::Passes)
+    })
+}
+
+/// Machines don't share files, so they would never meet in a database that they share in reality.
+fn note_unshared_files(database: &Database, totals: &mut Trials) {
+    let files = database.tables.iter().filter(|table| table.is_sqlite());
+    let mut hosts = BTreeMap::<_, BTreeSet<_>>::new();
+    for Location { host, database } in files.map(|table| &table.location) {
+        let outside_disk = database.as_ref().filter(|path| !path.starts_with(DISK));
+        hosts.entry(outside_disk).or_default().insert(host);
+    }
+
+    for path in hosts.into_iter().filter(|(_, hosts)| hosts.len() > 1).filter_map(|it| it.0) {
+        totals.note_uncompared(format!(
+            "races in {path}: several machines write to it, but each has its own copy. Run those \
+             programs on one machine"
+        ));
+    }
 }
 
 /// Why nothing that a step writes is compared, and what would change that.
@@ -105,8 +159,10 @@ fn why_uncompared(database: &Database, steps: &[Step], position: usize) -> Optio
 
     // The result of a login or a logout is whether the user's later requests are accepted.
     let tables = database.tables.iter().filter(|it| step.footprint.written.contains(&it.name));
-    let has_files = step.uncompared.keys().any(|store| !matches!(store, Uncompared::Server(_)));
-    let is_about_cookie = step.has_cookie_header && !has_files;
+    let may_hold_sessions = |(store, names): (&Uncompared, &BTreeSet<String>)| {
+        matches!(store, Uncompared::Server(_)) && !names.contains("")
+    };
+    let is_about_cookie = step.has_cookie_header && step.uncompared.iter().all(may_hold_sessions);
     if is_login(steps, position) || is_about_cookie || tables.clone().any(Table::is_about_logins) {
         return None;
     }
@@ -137,11 +193,13 @@ fn is_compared(database: &Database, steps: &[Step], step: &Step) -> bool {
     let has_table = database.tables.iter().any(|it| it.is_compared && written.contains(&it.name));
     let has_key = written.iter().any(|pattern| database.values.has_data(pattern));
 
-    // A read that makes no calls, such as a health check, cannot show what is on a server.
+    // A read without calls may show a service's memory, unless it is as constant as a health check.
     let has_server = step.uncompared.keys().any(|store| matches!(store, Uncompared::Server(_)));
     let reads_back = |read: &Step| {
         let reaches_server = read.footprint.conflicts_with(&step.footprint);
-        read.returns_json && read.observes(step) && (reaches_server || !has_server && step.writes)
+        let shows_memory = read.has_varied || !read.request.uses.is_empty();
+        let may_see = reaches_server || shows_memory && !has_server && step.writes;
+        read.returns_json && read.observes(step) && may_see
     };
     has_facts || has_table || has_key || steps.iter().any(reads_back)
 }
