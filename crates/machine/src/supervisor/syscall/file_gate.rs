@@ -144,11 +144,17 @@ fn sqlite_commit(kernel: &Kernel, call: &Call) -> Option<FileOperation> {
 /// The file behind a call's first argument, if it may hold the program's data.
 fn data_file(kernel: &Kernel, call: &Call) -> Option<(Descriptor, PathBuf)> {
     let file = descriptor(kernel, call, call.args[0]).ok()?;
-    if !file.kind().is_file() || !kernel.metadata.is_private(file.stat.st_dev) {
+    if !file.kind().is_file() {
         return None;
     }
+
+    // A file in an overlay has the device of its layer. Only its directory has that of the overlay.
     let path = fs::read_link(procfs::fd_path(&file.fd)).ok()?;
-    is_private(kernel, file.stat.st_dev, &path).then_some((file, path))
+    let device = match kernel.metadata.is_private(file.stat.st_dev) {
+        true => file.stat.st_dev,
+        false => rustix::fs::stat(path.parent()?).ok()?.st_dev,
+    };
+    is_private(kernel, device, &path).then_some((file, path))
 }
 
 /// Whether a file is in the data directory, or among the machine's private files. The wire format
