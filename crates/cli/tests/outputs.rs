@@ -17,13 +17,14 @@ const HISTORY: &str = "{:process 0, :type :invoke, :f :write, :value 1}
 fn directory(name: &str) -> PathBuf {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("outputs").join(name);
     _ = fs::remove_dir_all(&directory);
-    fs::create_dir_all(directory.join("run")).unwrap();
+    fs::create_dir_all(directory.join("run")).expect("it can be written");
     directory
 }
 
 fn run(directory: &Path, line: &str) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_splitbrain"));
-    let output = command.args(line.split(' ')).current_dir(directory).output().unwrap();
+    let output =
+        command.args(line.split(' ')).current_dir(directory).output().expect("it can be read");
     (output.status.code(), String::from_utf8_lossy(&output.stderr).into())
 }
 

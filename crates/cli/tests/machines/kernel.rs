@@ -143,7 +143,7 @@ fn private_files_carry_over_from_setup_but_not_between_runs() {
     "#;
     std::fs::write(here.join("system.toml"), config).unwrap();
     let mut sim = Command::new(SPLITBRAIN);
-    sim.args("sim system.toml --calm --seeds 0..2".split(' ')).current_dir(&here);
+    sim.args("sim system.toml --calm --seeds 0..2 --no-races".split(' ')).current_dir(&here);
     let (status, text) = told(sim.env("HOME", &home).env("TMPDIR", &home));
     assert_eq!(status, 0, "{text}");
     assert!(!here.join("output").exists() && !home.join("once").exists());

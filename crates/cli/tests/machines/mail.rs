@@ -115,5 +115,5 @@ fn received_emails_are_counted_in_both_engines() {
 #[test]
 fn a_double_click_that_sends_two_emails_is_a_race() {
     let here = signups("mail-race", "confirm", &["signup", "welcome"]);
-    check(&here, "sim system.toml --only-races", 0, &["RACE-DATA", "SEND to ann"]);
+    check(&here, "sim system.toml --only-races", 1, &["RACE-DATA", "SEND to ann"]);
 }

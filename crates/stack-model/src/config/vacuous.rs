@@ -110,8 +110,7 @@ fn of_command(source: &str, rule: &Rule) -> Option<&'static str> {
         {
             Some("its last command hides duplicates. Remove that, or use at-least-once")
         }
-        Rule::Once { .. } | Rule::Model(_) | Rule::FollowedBy(_) => None,
-        Rule::Passes if may_exit.is_match(command) => None,
+        _ if !matches!(rule, Rule::Passes) || may_exit.is_match(command) => None,
         Rule::Passes if ends_well.is_match(command) => Some("its last command always exits with 0"),
         Rule::Passes if comparison.is_match(source.trim()) && !tests_file => {
             Some("it only compares constants")
@@ -119,7 +118,7 @@ fn of_command(source: &str, rule: &Rule) -> Option<&'static str> {
         Rule::Passes if only_prints.is_match(command) && !reports_errors.is_match(source) => Some(
             "it prints a result, but only its exit code counts. Use `sql` or `curl -f`, or pipe the result to grep",
         ),
-        Rule::Passes => None,
+        _ => None,
     }
 }
 

@@ -189,7 +189,7 @@ fn note_untried_writes(system: &System, first: &RunResult, trials: &mut Trials, 
     for (names, why, is_excused) in [
         (missed, format!("could not be repeated for a new user. {IGNORE}"), false),
         (untried, format!("got no trial. {IGNORE}"), false),
-        (links(to_services), "is not HTTP/1 traffic. Only a check can judge it".into(), has_checks),
+        (links(to_services), "is not HTTP/1. Add a check, or pass --no-races".into(), has_checks),
         (links(to_servers), "is not HTTP/1 traffic to a service".into(), true),
     ] {
         if names.is_empty() {

@@ -23,7 +23,8 @@ impl Database {
         for (server, program) in system.programs.iter_enumerated() {
             let is_replica = system.replication.is_replica(program.hosts[0]);
             if let Some(dialect) = program.preset.and(program.dialect()).filter(|_| !is_replica) {
-                current.extend(self.tables_on(run, Location::of_login(system, server), dialect)?);
+                let login = Location::of_login(system, server);
+                current.extend(self.tables_on(run, &login, dialect)?);
             }
         }
 
@@ -110,15 +111,15 @@ impl Database {
     fn tables_on(
         &mut self,
         run: &mut Run<'_>,
-        login: Location,
+        login: &Location,
         dialect: Dialect,
     ) -> Result<Vec<Table>, Halt> {
         let mut locations = vec![login.clone()];
         if dialect == Dialect::Postgres {
-            let printed = self.session.require(run, &login, schema::DATABASES)?;
+            let printed = self.session.require(run, login, schema::DATABASES)?;
             let names = printed.lines().filter_map(|line| serde_json::from_str(line).ok());
-            let all = names.map(|name| Location { database: Some(name), ..login });
-            locations.extend(all.filter(|location| *location != login));
+            let all = names.map(|name| Location { database: Some(name), host: login.host });
+            locations.extend(all.filter(|location| location != login));
         }
 
         let query =
