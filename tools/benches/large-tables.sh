@@ -13,9 +13,10 @@ trap 'rm -rf "$work"' EXIT
 export XDG_CACHE_HOME=$work/cache
 
 write_system() {
-    local database=$1 rows=$2
+    local database=$1 rows=$2 url='{db}'
+    [ "$database" != sqlite ] || url=venue.db
     cat <<END
-env = { FIXED = "1", OTHER_ROWS = "10", DATABASE = "$([ "$database" = sqlite ] && echo venue.db || echo '{db}')" }
+env = { FIXED = "1", OTHER_ROWS = "10", DATABASE = "$url" }
 $([ "$database" = sqlite ] || echo "machines.db = '$database'")
 machines.app = "/usr/bin/python3 $service serve"
 setup.seed = "/usr/bin/python3 $service seed $rows"
@@ -47,5 +48,5 @@ for database in "${databases[@]}"; do
         done
     done
     echo "$database $(median "$database-0.times") $(median "$database-1000000.times")" |
-        awk '{ printf "%-9s empty %.2f s   a million rows %.2f s   %.2f times\n", $1, $2, $3, $3 / $2 }'
+        awk '{ printf "%-9s empty %.2f s   large %.2f s   %.2f times\n", $1, $2, $3, $3 / $2 }'
 done

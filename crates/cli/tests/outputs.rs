@@ -23,8 +23,7 @@ fn directory(name: &str) -> PathBuf {
 
 fn run(directory: &Path, line: &str) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_splitbrain"));
-    let output =
-        command.args(line.split(' ')).current_dir(directory).output().expect("it can be read");
+    let output = command.args(line.split(' ')).current_dir(directory).output().expect("it starts");
     (output.status.code(), String::from_utf8_lossy(&output.stderr).into())
 }
 

@@ -1,9 +1,9 @@
 //! Reads which rows of a SQLite database have changed, in time that depends only on the changes.
 //!
 //! SQLite runs inside its program, so there is no server to ask, and a second connection would take
-//! locks that the program can notice. Instead, a [`Database`] keeps the file as it first saw it, and
-//! is told which bytes are written. A table's rows lie in the pages of one B-tree, so the changed
-//! rows are among those on the pages that have been added, removed or rewritten.
+//! locks that the program can notice. Instead, a [`Database`] keeps the file as it first saw it,
+//! and is told which bytes are written. A table's rows lie in the pages of one B-tree, so the
+//! changed rows are among those on the pages that have been added, removed or rewritten.
 //!
 //! `image` finds the committed version of each page, `tree` the rows on a page, and `schema` the
 //! names of their values. The format is described at <https://www.sqlite.org/fileformat2.html>.

@@ -1,4 +1,4 @@
-//! Finds the pages of a table's B-tree, and the rows on them. `None` means that the file is damaged.
+//! Finds the pages of a table's B-tree, and the rows on them. `None` means a damaged file.
 //!
 //! An ordinary table has its rows in the leaves. A `WITHOUT ROWID` table is stored like an index,
 //! which has rows in its interior pages too.

@@ -86,8 +86,8 @@ pub trait Backend {
         None
     }
 
-    /// The SQLite databases that a host has written to since the last call. It starts to follow them
-    /// with [`Signal::ReportFileOperations`].
+    /// The SQLite databases that a host has written to since the last call. It starts to follow
+    /// them with [`Signal::ReportFileOperations`].
     fn sqlite_changes(&mut self, _host: HostId) -> Vec<SqliteDatabase> {
         Vec::new()
     }

@@ -156,7 +156,7 @@ pub struct Trials {
     /// How many pairs were left unfinished, and whether too many suspects were the reason.
     pub unfinished: u64,
     pub has_many_suspects: bool,
-    /// The writes that were planned as double clicks, and whether a trial other than a reference has sent each.
+    /// The writes with a double click, and whether a trial other than a reference has sent each.
     pub tried: BTreeMap<String, bool>,
     /// Whether each service has ever worked on one request while another was held.
     pub overlapped: BTreeMap<ProgramId, bool>,

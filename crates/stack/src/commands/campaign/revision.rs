@@ -11,8 +11,6 @@ use splitbrain_runner::campaign::SYSTEM_PREFIX;
 use splitbrain_stack_model::config::tree::files_under;
 use splitbrain_stack_model::config::{Program, System};
 
-use super::identity::hash;
-
 /// Logs and temporary files, which appear next to the code and differ for each worker.
 const LOG_EXTENSIONS: [&str; 5] = ["err", "log", "new", "out", "pyc"];
 /// Only the JSON of a campaign's verdict has this key.
@@ -40,7 +38,7 @@ pub(super) fn of(system: &System) -> String {
     let pulled = images.filter(|image| image.context.is_none()).map(|image| image.id.as_str());
     changes.extend(BTreeSet::from_iter(pulled));
 
-    let changes = (!changes.is_empty()).then(|| hash(&changes));
+    let changes = (!changes.is_empty()).then(|| format!("{:016x}", Fingerprint::of(&changes).0));
     Vec::from_iter(commit.into_iter().chain(changes)).join("+")
 }
 

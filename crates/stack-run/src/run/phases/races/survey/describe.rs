@@ -6,7 +6,7 @@ use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::messages::http::Message;
 use splitbrain_stack_model::protocol::CallClass;
 
-use crate::races::step::Uncompared;
+use crate::races::step::{Step, Uncompared};
 use crate::races::vary::walk;
 use crate::record::Call;
 use crate::record::footprint::{Footprint, is_redis, is_write, target};
@@ -30,17 +30,7 @@ pub(super) fn describe(
     step.footprint.touched.extend(touched);
     step.footprint.written.extend(written);
     step.calls = calls.len();
-    for call in calls.iter().filter(|call| is_write(call)) {
-        let is_read = |read: &&Call| !is_write(read) && target(read) == target(call);
-        step.consulted.extend(calls.iter().any(is_read).then(|| target(call).into()));
-        step.writes_ignored |= system.races.ignores(&call.kind.signature.to_string());
-    }
-    step.writes_ignored |= step.footprint.written.iter().any(|name| system.races.ignores(name));
-    for call in calls.iter().filter(|call| is_write(call) || call.class == CallClass::Opaque) {
-        if let Some(store) = uncompared_store(system, database, call) {
-            step.uncompared.entry(store).or_default().insert(target(call).into());
-        }
-    }
+    describe_writes(system, database, step, &calls);
     step.name = request.kind.signature.to_string();
     step.duration = step.duration.max(request.ended.map_or(0, |it| it - request.sent));
     step.returns_json = serde_json::from_slice::<Value>(&response.body).is_ok();
@@ -73,6 +63,22 @@ pub(super) fn describe(
                 .filter(|it| response.field(&it.1).as_ref() == Some(value));
             step.from_stub.extend(captures.map(|it| (it.0.clone(), pointer.into())));
         });
+    }
+}
+
+/// Notes which of a step's writes the trials would compare.
+fn describe_writes(system: &System, database: &Database, step: &mut Step, calls: &[&Call]) {
+    for call in calls.iter().filter(|call| is_write(call)) {
+        let is_read = |read: &&Call| !is_write(read) && target(read) == target(call);
+        step.consulted.extend(calls.iter().any(is_read).then(|| target(call).into()));
+        step.writes_ignored |= system.races.ignores(&call.kind.signature.to_string());
+    }
+    step.writes_ignored |= step.footprint.written.iter().any(|name| system.races.ignores(name));
+
+    for call in calls.iter().filter(|call| is_write(call) || call.class == CallClass::Opaque) {
+        if let Some(store) = uncompared_store(system, database, call) {
+            step.uncompared.entry(store).or_default().insert(target(call).into());
+        }
     }
 }
 
