@@ -170,7 +170,13 @@ impl<'r> Series<'r> {
     pub(crate) fn is_declared_long_poll(&self, system: &System) -> bool {
         self.example.is_some_and(|it| {
             let call = it.kind.signature.to_string();
-            it.is_blocking || system.long_polls.iter().any(|name| names_call(name, &call))
+            let is_listed = system.long_polls.iter().any(|name| names_call(name, &call));
+
+            // The response to a request with `stream = true` starts, but may never end.
+            let mut streams = system.program(it.from).requests().iter().filter(|it| it.is_stream);
+            let is_stream = it.response.is_some()
+                && streams.any(|request| request.method == it.kind.signature.verb);
+            it.is_blocking || is_listed || is_stream
         })
     }
 
