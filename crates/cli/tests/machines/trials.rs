@@ -189,7 +189,7 @@ fn scheduler(test: &str, settings: &str) -> PathBuf {
     let machine = format!(
         "[machines.jobs]\nrun = 'python3 jobs.py'\nenv.BANK = '{{bank}}'\nenv.INDEX = '{{index}}'\n{settings}"
     );
-    let request = r#"{ post = "{app}/login", json.name = "{unique}" }"#;
+    let request = r#"{ post = "{app}/login", json = { name = "{unique}", password = "plum-77" } }"#;
     club(test, &[BANK, &machine].join("\n"), request)
 }
 

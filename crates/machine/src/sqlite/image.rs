@@ -98,13 +98,19 @@ impl Image {
     /// Returns the segments that follow.
     fn roll_back_segment<'a>(&mut self, segment: &'a [u8]) -> Option<&'a [u8]> {
         let count = u32_at(segment, 8)? as usize;
+        let nonce = u32_at(segment, 12)?;
         self.is_empty |= u32_at(segment, 16)? == 0;
         let sector = (u32_at(segment, 20)? as usize).max(1);
 
         // A record has a page's number, its content and a checksum.
         let record_length = 4 + self.page_size + 4;
         for record in segment.get(sector..)?.chunks_exact(record_length).take(count) {
-            self.replace(u32_at(record, 0)?, record[4..][..self.page_size].to_vec());
+            let page = &record[4..][..self.page_size];
+            // A journal that is reused may still end in the records of an earlier transaction.
+            if u32_at(record, 4 + self.page_size)? != journal_checksum(nonce, page) {
+                return None;
+            }
+            self.replace(u32_at(record, 0)?, page.to_vec());
         }
         segment.get((sector + count * record_length).next_multiple_of(sector)..)
     }
@@ -114,12 +120,12 @@ impl Image {
         let Some((header, frames)) = wal.split_at_checked(WAL_HEADER) else { return };
         let is_big_endian = u32_at(header, 0) == Some(WAL_BIG_ENDIAN);
         let salts = &header[16..24];
-        let mut sum = checksum([0; 2], &header[..24], is_big_endian);
+        let mut sum = wal_checksum([0; 2], &header[..24], is_big_endian);
 
         let (mut pending, mut committed) = (Vec::new(), BTreeMap::new());
         for frame in frames.chunks_exact(WAL_FRAME_HEADER + self.page_size) {
             let (head, page) = frame.split_at(WAL_FRAME_HEADER);
-            sum = checksum(checksum(sum, &head[..8], is_big_endian), page, is_big_endian);
+            sum = wal_checksum(wal_checksum(sum, &head[..8], is_big_endian), page, is_big_endian);
             // The log is reused without being cleared, so old frames may follow the valid ones.
             if &head[8..16] != salts || [u32_at(head, 16), u32_at(head, 20)] != sum.map(Some) {
                 break;
@@ -135,7 +141,13 @@ impl Image {
     }
 }
 
-fn checksum([mut first, mut second]: [u32; 2], bytes: &[u8], is_big_endian: bool) -> [u32; 2] {
+/// Adds every 200th byte, counting back from the end.
+fn journal_checksum(nonce: u32, page: &[u8]) -> u32 {
+    let bytes = page.iter().rev().skip(199).step_by(200);
+    bytes.fold(nonce, |sum, byte| sum.wrapping_add((*byte).into()))
+}
+
+fn wal_checksum([mut first, mut second]: [u32; 2], bytes: &[u8], is_big_endian: bool) -> [u32; 2] {
     let word = if is_big_endian { u32::from_be_bytes } else { u32::from_le_bytes };
     let (words, _) = bytes.as_chunks();
     for pair in words.chunks_exact(2) {
