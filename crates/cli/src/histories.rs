@@ -1,6 +1,6 @@
 //! `splitbrain check`, `convert` and `view`: what every build of the program can do of them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Command, FromArgMatches};
@@ -57,6 +57,21 @@ pub(crate) fn view(options: &View) -> Result<u8> {
     check(&Check { files: vec![file], view: true, port: Some(port), ..defaults })
 }
 
+/// A run depends on files that it doesn't list, such as its `system.toml`, code and databases.
+fn ensure_not_project_file(out: &Path) -> Result<()> {
+    const CONVERTED: [&str; 9] = ["edn", "json", "jsonl", "log", "md", "mmd", "sbt", "svg", "txt"];
+
+    let has_contents = out.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
+    let is_converted = out.extension().is_some_and(|own| CONVERTED.iter().any(|it| own == *it));
+    if has_contents && !is_converted && !out.starts_with("/dev") {
+        bail!(
+            "{} already exists and is not a converted file\n  Choose another path for the output.",
+            out.display()
+        );
+    }
+    Ok(())
+}
+
 /// Writes a run or a history in another format.
 pub(crate) fn convert(options: &Convert) -> Result<u8> {
     let out = options.out.as_deref();
@@ -67,6 +82,7 @@ pub(crate) fn convert(options: &Convert) -> Result<u8> {
         let report = matches!(options.to, To::BugReport).then_some(&*report);
         let inputs = [Some(&*options.file), run.as_deref().ok(), report];
         outputs::check(out, &Vec::from_iter(inputs.into_iter().flatten()), None)?;
+        ensure_not_project_file(out)?;
     }
 
     match options.to {

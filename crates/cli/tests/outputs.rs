@@ -42,6 +42,7 @@ fn an_input_survives_under_every_name() {
         ("history.edn", HISTORY, "check history.edn --out"),
         ("history.edn", HISTORY, "convert history.edn --to edn -o"),
         ("run/history.jsonl", HISTORY, "convert ./run --to svg -o"),
+        ("system.toml", "machines.app = 'true'", "convert ./run --to markdown -o"),
         ("node.rs", "fn main() {}", "build echo -o"),
     ] {
         let here = directory("names");

@@ -104,7 +104,7 @@ fn a_table_that_a_request_creates_and_a_log_that_it_consults_are_compared() {
 }
 
 #[test]
-fn a_key_that_nothing_reads_back_is_compared_in_a_large_hash() {
+fn a_member_of_a_large_hash_is_compared() {
     let fill = r#"
         setup.fill = "redis-cli -u {cache} eval \"for n = 1, 6000 do redis.call('hset', 'applause', n, 1) end\" 0"
     "#;

@@ -131,6 +131,20 @@ fn masked_time((column, path): &Field, text: &str) -> Option<String> {
     (is_recent && is_time || is_named(&DURATIONS)).then(|| MASKED.into())
 }
 
+/// How much a masked number has changed, if that cannot be due to timing: a duration has been
+/// extended, or a Unix time has moved by whole days.
+fn deliberate_step(column: &str, old: &Value, new: &Value) -> Option<i64> {
+    const DAY_SECONDS: i64 = 86_400;
+
+    let [old, new] = [old, new].map(bare);
+    masked_time(&(column.into(), String::new()), &new)?;
+    let (old, new) = (old.parse::<i64>().ok()?, new.parse::<i64>().ok()?);
+
+    let step = new.checked_sub(old).filter(|step| *step != 0 && old != 0)?;
+    let is_unix_time = new >= 1_000_000_000;
+    (!is_unix_time || step % DAY_SECONDS == 0).then_some(step)
+}
+
 /// A decimal number in millionths, which hides the rounding errors of floats.
 pub(super) fn millionths(text: &str) -> Option<i128> {
     let exact = text.parse::<i64>().ok().map(|it| i128::from(it) * i128::from(MILLION));
@@ -170,6 +184,11 @@ impl Fact {
                 fields
                     .insert(field.clone(), without(new, old).into_iter().chain(removed).collect());
             }
+        }
+        for (column, value) in rows[1] {
+            let step = rows[0].get(column).and_then(|old| deliberate_step(column, old, value));
+            fields
+                .extend(step.map(|step| ((column.clone(), CHANGE.into()), vec![step.to_string()])));
         }
         fields.first_key_value()?;
         fields.extend(ids.fields(key));

@@ -70,6 +70,18 @@ fn a_mask_hides_noise_but_not_a_race() {
 }
 
 #[test]
+fn a_masked_time_still_shows_a_lost_extension() {
+    const MONTH: i64 = 30 * 86_400;
+    for (column, start, step) in [("duration", 60, 30), ("expires_at", 1_700_000_000, MONTH)] {
+        let update = |change: i64| json!([[{ column: start }, { column: start + change }]]);
+        let references = references([200; 2], &json!([update(2 * step)]));
+
+        assert!(references.compare(&trial([200; 2], &update(2 * step))).is_none(), "{column}");
+        assert!(references.compare(&trial([200; 2], &update(step))).is_some(), "{column}");
+    }
+}
+
+#[test]
 fn only_a_response_that_no_serial_order_gets_is_a_finding() {
     for (serial, overlap, expected) in [
         ([200, 200], [200, 500], "RACE-ERROR"),

@@ -38,6 +38,11 @@ static DRIVER_ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
 static HOST_NAME: LazyLock<Regex> =
     LazyLock::new(|| pattern(r"(?i)^(.*?)(?:(host(?:name|addr)?)|server|addr|address|endpoint)$"));
 
+/// A name that suggests a server anywhere in it, as in `DB_HOST_REPLICA` or `MEMCACHE_SERVERS`.
+static SERVER_NAME: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(r"(?i)(?:^|_)(?:host|servers?|brokers?|nodes|points|relay|dsn|ur[il]s?)(?:_|$)")
+});
+
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Address {
     /// A name, an IP address, or the path of a Unix socket.
@@ -236,10 +241,14 @@ fn in_plain_variable(name: &str, value: &str, variables: &Variables) -> Vec<Addr
     // `HOSTNAME` is the name of the program's own computer.
     let host_name = HOST_NAME.captures(name).filter(|_| name != "HOSTNAME");
     let port = host_name.as_ref().and_then(|it| sibling(&it[1], "PORT")?.parse().ok());
+    let is_file = [".db", ".sqlite", ".sqlite3"].iter().any(|end| value.ends_with(end));
+    let suggests_server = SERVER_NAME.is_match(name) && !is_file && !value.starts_with(['.', '/']);
+
     let is_address = |address: &Address| match &host_name {
         _ if address.is_wildcard() => false,
         Some(parts) if parts.get(2).is_some() => !["true", "false"].contains(&&*address.host),
         Some(_) => address.is_qualified() || address.port.or(port).is_some(),
+        None if suggests_server && address.is_qualified() => true,
         // Otherwise, `python:3` or the login `admin:1234` would count.
         None => {
             let has_usual_port = address.port.is_some_and(|port| port >= 80);
@@ -251,6 +260,7 @@ fn in_plain_variable(name: &str, value: &str, variables: &Variables) -> Vec<Addr
     // What precedes an @ is a login. Without a port after it, this is an email address.
     let parts = parts.filter_map(|part| match part.rsplit_once('@') {
         Some((_, rest)) => rest.split('/').next().filter(|host| host.contains(':')),
+        None if suggests_server => part.split('/').next(),
         None => Some(part),
     });
     let addresses = parts.filter_map(Address::parse).filter(is_address);

@@ -33,6 +33,9 @@ fn addresses_are_found_in_every_form() {
         ("A = 'unix:///run/example.sock'", "/run/example.sock"),
         ("BROKERS = 'a.example:9092,kafka:9092'", "a.example:9092 kafka:9092"),
         ("DB_HOST = 'db.example'\nDB_PORT = '6432'", "db.example:6432"),
+        ("DATABASE_URL = 'db.example/shop'", "db.example"),
+        ("DB_HOST_REPLICA = 'db.example'", "db.example"),
+        ("MEMCACHE_SERVERS = 'a.example,b.example'", "a.example b.example"),
         ("PGHOST = 'primary'", "primary"),
         ("MAIL_SERVER = '192.0.2.1'", "192.0.2.1"),
         ("PGPORT = '5432'", "localhost:5432"),
@@ -56,6 +59,7 @@ fn own_servers_and_other_values_are_not_addresses() {
         "A = 'sqlite:///{data}/shop.db'\nB = 'Data Source=shop.db'\nC = 'memory://'",
         "ALLOWED_HOSTS = 'shop.example'\nFROM_ADDRESS = 'ann@shop.example'\nWEB_SERVER = 'puma'",
         "IMAGE = 'python:3'\nAT = '12:30'\nAPP = 'shop.wsgi:app'\nPASSWORD = 'admin:1234'",
+        "DATABASE_URL = 'shop.db'\nSTATIC_URL = 'static/'\nMEDIA_URL = './media'",
         "DATABASE_URL = ''\nDB_HOST = ''\nLOGS = '/var/log/shop'",
     ] {
         assert_eq!(addresses("serve", env, ""), "", "{env}");

@@ -85,7 +85,9 @@ impl Bugs {
 
     #[track_caller]
     fn check(self, extra: &str, options: &Options, status: u8, expected: &[&str]) -> String {
-        let system = parse(&format!("{FILE}checks.unique = 'x'\n{extra}")).unwrap();
+        // The trials cannot read a scripted database.
+        let keys = "checks.unique = 'x'\nraces.ignore = ['POST /book']";
+        let system = parse(&format!("{FILE}{keys}\n{extra}")).unwrap();
         let pipeline = Pipeline {
             system: &system,
             options,

@@ -2,6 +2,7 @@
 -- ARGV[1] is the database. ARGV[2] lists each key with the members that requests have named.
 
 local SMALL_MAX = 1000
+local DAY_MS = 86400000
 local collections = {
   hash = { size = 'hlen', member = 'hget', all = function(key) return redis.call('hkeys', key) end },
   set = { size = 'scard', member = 'sismember', all = function(key) return redis.call('smembers', key) end },
@@ -33,7 +34,8 @@ redis.call('select', ARGV[1])
 local lines = {}
 for index, entry in ipairs(cjson.decode(ARGV[2])) do
   local key, named = entry[1], entry[2]
-  local row = redis.call('pttl', key) == -1 and read(key, redis.call('type', key).ok, named)
+  local ttl = redis.call('pttl', key)
+  local row = (ttl == -1 or ttl > DAY_MS) and read(key, redis.call('type', key).ok, named)
   if row then
     table.insert(lines, cjson.encode({ index - 1, row }))
   end

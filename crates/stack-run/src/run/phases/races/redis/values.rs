@@ -1,7 +1,7 @@
-//! Compares the Redis keys that requests write, but that no request reads back.
+//! Compares the Redis keys in which requests keep data.
 //!
-//! A key that expires is a cache, a lock or a session, and a stream is a queue. Those may rightly
-//! differ between two trials, so only the other keys count as data.
+//! A key that expires within a day is a cache or a lock, and a stream is a queue. Those may
+//! rightly differ between two trials, so only the other keys count as data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -83,7 +83,8 @@ impl Values {
             let current = Rc::make_mut(&mut self.current);
             keys.iter().for_each(|key| _ = current.remove(key));
             for line in reply.lines().filter_map(|line| serde_json::from_str(line).ok()) {
-                let (index, row): (usize, Row) = line;
+                let (index, mut row): (usize, Row) = line;
+                row.insert("exists".into(), true.into());
                 current.extend(keys.get(index).map(|key| (key.clone(), row)));
             }
         }

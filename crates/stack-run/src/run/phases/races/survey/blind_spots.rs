@@ -19,15 +19,21 @@ use crate::run::phases::races::database::Database;
 use crate::run::phases::races::driver::Driver;
 use crate::run::result::Halt;
 
-/// Also compares the keys that nothing reads back, and the logs that requests base decisions on.
+/// Also compares the keys that hold data, and the logs that requests base decisions on.
 pub(super) fn widen_comparison(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     let Driver { run, steps, database, .. } = driver;
     let races = &run.system.races;
 
-    let stores = unread_stores(steps).into_iter();
-    let keys = stores.filter(|(store, _)| matches!(store, Uncompared::Server(_)));
-    let patterns = keys.flat_map(|(_, names)| names).filter(|name| !races.ignores(name));
-    database.values.compare(patterns.collect());
+    // What a read writes is a cache, and what a login writes is a session.
+    let (mut keys, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for (position, step) in steps.iter().enumerate() {
+        let is_data = step.writes && !is_login(steps, position);
+        let servers = step.uncompared.iter().filter(|it| matches!(it.0, Uncompared::Server(_)));
+        let names = servers.flat_map(|(_, names)| names.iter().cloned());
+        if is_data { keys.extend(names) } else { others.extend(names) }
+    }
+    keys.retain(|name| !others.contains(name) && !races.ignores(name));
+    database.values.compare(keys);
 
     let mut consulted = BTreeSet::new();
     for step in steps.iter_mut() {
@@ -163,7 +169,9 @@ fn why_uncompared(database: &Database, steps: &[Step], position: usize) -> Optio
         matches!(store, Uncompared::Server(_)) && !names.contains("")
     };
     let is_about_cookie = step.has_cookie_header && step.uncompared.iter().all(may_hold_sessions);
-    if is_login(steps, position) || is_about_cookie || tables.clone().any(Table::is_about_logins) {
+    let has_login = (0..steps.len()).any(|other| is_login(steps, other));
+    let is_about_session = has_login && tables.clone().any(Table::is_about_logins);
+    if is_login(steps, position) || is_about_cookie || is_about_session {
         return None;
     }
 
@@ -173,14 +181,16 @@ fn why_uncompared(database: &Database, steps: &[Step], position: usize) -> Optio
             format!("{path} could not be read. Turn off its encryption, {IGNORE}")
         }
         None if !logs.is_empty() => format!(
-            "{} looks like a log or a cache. Add it to `include` or `ignore` under [races]",
+            "{} looks like a log, a cache or a session. Add it to `include` or `ignore` under [races]",
             listed(&Vec::from_iter(logs))
         ),
         store => {
             let place = match store {
-                Some(Uncompared::Server(server)) => format!("it is in {server}"),
+                Some(Uncompared::Server(server)) => {
+                    format!("it is in {server}, where it expires or cannot be read")
+                }
                 Some(Uncompared::Files(service)) => format!("it is in the files of {service}"),
-                _ => "it is not in a database".into(),
+                _ => "no row changes, apart from times".into(),
             };
             format!("{place}, and no request reads it back as JSON. Add such a request, {IGNORE}")
         }
