@@ -50,14 +50,14 @@ fn box_office(test: &str, database: &str, rows: u32, clients: &[&[&str]]) -> Pat
 }
 
 /// The races need an insert, a lowered counter, and seeded rows that come back after a cascade.
-fn check_large_tables(test: &str, database: &str) {
+fn check_large_tables(test: &str, database: &str, insert_pattern: &str) {
     let here = box_office(test, database, 6_000, &[&["ticket/{unique}"], &["buy"], &["cancel"]]);
     let verdict = check_races(
         &here,
         TRIALS,
         1,
         &[
-            ["POST /ticket/*", "RACE-DATA", "check then insert"],
+            ["POST /ticket/*", "RACE-DATA", insert_pattern],
             ["POST /buy", "RACE-DATA", "check then act"],
             ["POST /cancel", "RACE-DATA", "check then act"],
         ],
@@ -70,17 +70,18 @@ fn check_large_tables(test: &str, database: &str) {
 
 #[test]
 fn large_tables_are_compared_in_postgres() {
-    check_large_tables("postgres", POSTGRES);
+    check_large_tables("postgres", POSTGRES, "check then insert");
 }
 
 #[test]
 fn large_tables_are_compared_in_mariadb() {
-    check_large_tables("mariadb", MARIADB);
+    check_large_tables("mariadb", MARIADB, "check then insert");
 }
 
 #[test]
 fn large_tables_are_compared_in_sqlite() {
-    check_large_tables("sqlite", SQLITE);
+    // Its statements cannot be seen, so the pattern is a more general one.
+    check_large_tables("sqlite", SQLITE, "check then act");
 }
 
 #[test]

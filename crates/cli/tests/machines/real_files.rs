@@ -51,7 +51,8 @@ fn state(directory: &Path) -> Vec<(PathBuf, u32, i64, Vec<u8>)> {
     entries.map(describe).collect()
 }
 
-/// A test whose service, client and check each run the writer on their own view of the files.
+/// A test whose service and client each run the writer on their own view of the files. The check
+/// starts with the service's view.
 fn write_system(project: &Path, directories: &[PathBuf]) {
     let names = Vec::from_iter(directories.iter().map(|it| it.display().to_string())).join(" ");
     let writer = format!("/usr/bin/python3 -S writer.py {names}");
@@ -59,7 +60,7 @@ fn write_system(project: &Path, directories: &[PathBuf]) {
         r#"
         machines.app = "{writer} && exec redis-server --port {{port}} --protected-mode no"
         clients.client = "{writer} && redis-cli -u redis://{{app.address}} set wrote yes"
-        checks.wrote = "{writer} && redis-cli -u redis://{{app.address}} get wrote | grep yes"
+        checks.wrote = "test ! -e data/tree && grep ours data/mapped && rm data/file && redis-cli -u redis://{{app.address}} get wrote | grep yes"
         "#
     );
     write(project, "writer.py", WRITER);

@@ -27,7 +27,7 @@ def database(is_atomic=False):
         db.commit()
 
 
-def post_login(_, name):
+def post_login(_, name, password=None):
     return 200, {"token": f"token-of-{name}"}
 
 

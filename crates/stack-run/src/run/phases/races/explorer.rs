@@ -68,6 +68,7 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
             *driver.totals.tried.entry(step.name.clone()).or_default() |= was_tried;
         }
     }
+    survey::note_unshared_files(driver);
     outcome
 }
 

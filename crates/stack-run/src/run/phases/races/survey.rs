@@ -6,6 +6,7 @@ mod describe;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
+pub(super) use blind_spots::note_unshared_files;
 use blind_spots::{note_gaps, widen_comparison};
 use describe::{describe, describe_resources};
 use splitbrain_core::DiskLoss;

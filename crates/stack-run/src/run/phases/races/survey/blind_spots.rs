@@ -82,7 +82,6 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     }
 
     note_uncompared_writes(system, database, steps, totals);
-    note_unshared_files(database, totals);
     if totals.uncompared.is_empty() {
         totals.not_tested.extend(uncompared_stores(database, steps));
     }
@@ -138,7 +137,8 @@ fn is_checked(system: &System, step: &Step) -> bool {
 }
 
 /// Machines don't share files, so they would never meet in a database that they share in reality.
-fn note_unshared_files(database: &Database, totals: &mut Trials) {
+pub(in crate::run::phases::races) fn note_unshared_files(driver: &mut Driver<'_, '_>) {
+    let Driver { database, totals, .. } = driver;
     let files = database.tables.iter().filter(|table| table.is_sqlite());
     let mut hosts = BTreeMap::<_, BTreeSet<_>>::new();
     for Location { host, database } in files.map(|table| &table.location) {
