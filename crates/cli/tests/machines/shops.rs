@@ -62,7 +62,11 @@ fn test_shop(shop: &Path, build: &str) {
         sh(shop, &format!("patch -p1 --forward < bugs/{bug}.patch"));
         if is_selected(bug) {
             sh(shop, build);
-            check(shop, "sim system.toml", 1, &[expected, "shrunk from"]);
+            // The race trials find some of the bugs first, which would end the test.
+            check(shop, "sim system.toml --no-races", 1, &[expected, "shrunk from"]);
+            if bug == "double-charge" {
+                check(shop, "sim system.toml", 1, &["RACE-DATA", "POST /payments"]);
+            }
         }
         sh(shop, &format!("patch -p1 -R < bugs/{bug}.patch"));
     }
@@ -81,7 +85,7 @@ fn the_shop_gets_suggestions() {
         ("expired-lock", "unique-invoices"),
     ] {
         sh(shop, &format!("patch -p1 --forward < bugs/{bug}.patch"));
-        check(shop, "sim system.toml --runs 6", 0, &[name]);
+        check(shop, "sim system.toml --runs 6 --no-races", 0, &[name]);
         sh(shop, &format!("patch -p1 -R < bugs/{bug}.patch"));
     }
 }
