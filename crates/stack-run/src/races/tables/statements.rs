@@ -16,6 +16,20 @@ pub(crate) fn session_settings(dialect: Dialect) -> &'static str {
     }
 }
 
+/// Creates the schema for copies and journals. PostgreSQL also rejects a restore of a published
+/// table that has no key, unless whole rows identify themselves.
+pub(crate) fn prepare_database(dialect: Dialect) -> String {
+    let schema = format!("create schema if not exists {SAVED};");
+    if dialect != Dialect::Postgres {
+        return schema;
+    }
+    schema
+        + " update pg_class c set relreplident = 'f' where relreplident = 'd' \
+           and not exists (select from pg_index where indrelid = c.oid and indisprimary) \
+           and c.oid in (select format('%I.%I', schemaname, tablename)::regclass \
+           from pg_publication_tables);"
+}
+
 /// The command that moves `psql` to another database.
 pub(crate) fn connect(database: &str) -> String {
     let value = database.replace('\\', r"\\").replace('\'', r"\'").replace('"', "\"\"");

@@ -6,8 +6,8 @@ use splitbrain_stack_model::config::Dialect;
 
 use super::Database;
 use crate::races::tables::journal::{Cascade, Journal};
-use crate::races::tables::statements::SMALL_MAX;
-use crate::races::tables::{Location, Rows, SAVED, Table, schema};
+use crate::races::tables::statements::{SMALL_MAX, prepare_database};
+use crate::races::tables::{Location, Rows, Table, schema};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
@@ -122,8 +122,7 @@ impl Database {
             locations.extend(all.filter(|location| location != login));
         }
 
-        let query =
-            format!("create schema if not exists {SAVED}; ") + &schema::columns_query(dialect);
+        let query = prepare_database(dialect) + &schema::columns_query(dialect);
         let mut tables = Vec::new();
         for location in locations {
             let printed = self.session.require(run, &location, &query)?;
