@@ -74,6 +74,11 @@ def seed(rows):
         tables = ", ".join(f"digits d{place}" for place in places)
         return f"(select {number} as n from {tables}) numbers where n < {count}"
 
+    # MariaDB stalls in the simulator if one statement fills the preset's small log.
+    needs_log = URL.scheme == "mysql" and rows > 100_000
+    if needs_log:
+        sql(db, f"set global innodb_log_file_size = {400 << 20}, innodb_buffer_pool_size = {1 << 28}")
+
     others = numbers(int(os.environ.get("OTHER_ROWS", min(rows, 2000))))
     sql(db, f"insert into tickets (holder) select n + 5000000 from {numbers(rows)}")
     sql(db, f"insert into shows select n, 500, 500 from {others}")
@@ -81,6 +86,8 @@ def seed(rows):
     sql(db, f"insert into items select n, case when n < 3 then 1 else 0 end from {others}")
     sql(db, "create index by_holder on tickets (holder)")
     db.commit()
+    if needs_log:
+        sql(db, f"set global innodb_log_file_size = {8 << 20}")
 
 
 def ticket(db, name):
