@@ -35,15 +35,15 @@ const NOBODY: u32 = 65_534;
 fn fill(directory: &Path) {
     for name in ["tree/deep/file", "moved/file", "mapped", "target", "gone"] {
         let file = directory.join(name);
-        fs::create_dir_all(file.with_file_name("")).unwrap();
-        fs::write(file, "real").unwrap();
+        fs::create_dir_all(file.with_file_name("")).expect("a new directory");
+        fs::write(file, "real").expect("a new file");
     }
-    symlink("target", directory.join("link")).unwrap();
+    symlink("target", directory.join("link")).expect("a new link");
 }
 
 /// Everything under a directory, with its mode, change time and contents.
 fn state(directory: &Path) -> Vec<(PathBuf, u32, i64, Vec<u8>)> {
-    let entries = splitbrain_machine::folders::tree(directory).unwrap().into_iter();
+    let entries = splitbrain_machine::folders::tree(directory).expect("a listing").into_iter();
     let describe = |(path, file): (PathBuf, fs::Metadata)| {
         let contents = fs::read(&path).unwrap_or_default();
         (path, file.mode(), file.ctime_nsec(), contents)

@@ -22,7 +22,8 @@ const FAILING: &str = r#"
 /// Writes a program that leaves the file `marker` in its working directory, and then fails.
 fn write_marking_program(directory: &Path, name: &str) {
     write(directory, name, "#!/bin/sh\ntouch marker\nexit 1\n");
-    fs::set_permissions(directory.join(name), PermissionsExt::from_mode(0o755)).unwrap();
+    let executable = PermissionsExt::from_mode(0o755);
+    fs::set_permissions(directory.join(name), executable).expect("our own file");
 }
 
 fn run(directory: &Path, script: &str) -> (i32, String) {

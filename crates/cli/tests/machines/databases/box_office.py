@@ -77,7 +77,8 @@ def seed(rows):
     # MariaDB stalls in the simulator if one statement fills the preset's small log.
     needs_log = URL.scheme == "mysql" and rows > 100_000
     if needs_log:
-        sql(db, f"set global innodb_log_file_size = {400 << 20}, innodb_buffer_pool_size = {1 << 28}")
+        sizes = f"innodb_log_file_size = {400 << 20}, innodb_buffer_pool_size = {1 << 28}"
+        sql(db, f"set global {sizes}")
 
     others = numbers(int(os.environ.get("OTHER_ROWS", min(rows, 2000))))
     sql(db, f"insert into tickets (holder) select n + 5000000 from {numbers(rows)}")
