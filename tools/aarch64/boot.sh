@@ -15,11 +15,11 @@ built() {
 
 # The test binary expects its files at the paths where it was compiled.
 mkdir -p "$files/opt" "$files/home" "$files$PWD"
-cp -r --parents crates/machine demos/wallet tools/aarch64 "$files$PWD"
-cp "$(built cli/src/main.rs)" "$(built machine/examples/supervisor.rs)" "$files/opt"
-cp "$(built machine/tests/machines.rs)" "$files/opt/machine-tests"
+cp -r --parents crates/services/machine demos/wallet tools/aarch64 "$files$PWD"
+cp "$(built cli/src/main.rs)" "$(built services/machine/examples/supervisor.rs)" "$files/opt"
+cp "$(built services/machine/tests/machines.rs)" "$files/opt/machine-tests"
 GOARCH=arm64 CGO_ENABLED=0 go build -o "$files/opt/go-service" \
-    crates/machine/tests/programs/service.go
+    crates/services/machine/tests/programs/service.go
 
 cat >"$files/init" <<EOF
 #!/bin/sh

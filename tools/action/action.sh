@@ -16,7 +16,7 @@ prepare() {
     cd "$GITHUB_ACTION_PATH"
     hash=$({
         getconf GNU_LIBC_VERSION
-        find Cargo.* course crates demos/shop docs guide nodes scenarios -type f \
+        find Cargo.* course crates demos/scenarios demos/shop docs guide nodes -type f \
             -exec sha256sum {} + | sort
     } | sha256sum)
     # Each job and file has its own results, because a cache entry cannot be updated.

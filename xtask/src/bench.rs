@@ -50,17 +50,20 @@ const OURS: [Bench; 12] = [
         title: "machines",
         run: &["--package", "splitbrain-machine", "--example", "machines-speed"],
     },
-    Bench { title: "judges", run: &["--package", "splitbrain-check", "--example", "speed"] },
+    Bench { title: "judges", run: &["--package", "splitbrain-histories", "--example", "speed"] },
     Bench {
         title: "linearizability",
-        run: &["--package", "splitbrain-check", "--example", "linearizability"],
+        run: &["--package", "splitbrain-histories", "--example", "linearizability"],
     },
     Bench {
         title: "transactions",
-        run: &["--package", "splitbrain-check", "--example", "transactions"],
+        run: &["--package", "splitbrain-histories", "--example", "transactions"],
     },
-    Bench { title: "weak models", run: &["--package", "splitbrain-check", "--example", "weak"] },
-    Bench { title: "errors", run: &["--package", "splitbrain-check", "--example", "errors"] },
+    Bench {
+        title: "weak models",
+        run: &["--package", "splitbrain-histories", "--example", "weak"],
+    },
+    Bench { title: "errors", run: &["--package", "splitbrain-histories", "--example", "errors"] },
     Bench { title: "raft", run: &["--package", "splitbrain-benches", "--example", "raft"] },
 ];
 

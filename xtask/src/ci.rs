@@ -107,7 +107,7 @@ fn execute(
         start: Instant::now() - Duration::from_secs(elapsed),
         limit: options.time_limit()?,
         timeout: JOB_TIMEOUT * if options.has("--full") { 4 } else { 1 },
-        interrupt: splitbrain_interrupt::Interrupt::on_signals()?,
+        interrupt: splitbrain_term::Interrupt::on_signals()?,
         catch_up,
         command: &command,
     };

@@ -1,4 +1,4 @@
-//! `cargo xtask libraries`: tests the libraries in `libraries/`, which were not written for
+//! `cargo xtask libraries`: tests the libraries in `demos/libraries/`, which were not written for
 //! splitbrain, and shows known bugs of their old releases.
 
 use std::fs;
@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::tree::Tree;
 
-const FOLDER: &str = "libraries";
+const FOLDER: &str = "demos/libraries";
 const TARGET: &str = "target/libraries";
 const UNOPTIMISED: &str = "--config=profile.dev.opt-level=0";
 
@@ -91,8 +91,8 @@ fn show(tree: &Tree, bug: &Known) -> Result<bool> {
 /// Builds the example with this release, in a copy of the folder. Returns the program.
 fn built(tree: &Tree, release: &str, example: &str) -> Result<PathBuf> {
     let copy = format!("{TARGET}/{release}");
-    for file in tree.files.iter().filter(|file| file.starts_with("libraries/")) {
-        let text = tree.text(file)?.replace("\"../crates/", "\"../../../crates/");
+    for file in tree.files.iter().filter(|file| file.starts_with("demos/libraries/")) {
+        let text = tree.text(file)?.replace("\"../../crates/", "\"../../../crates/");
         let to = tree.root.join(file.replacen(FOLDER, &copy, 1));
         fs::create_dir_all(to.parent().context("a file is in a folder")?)?;
         fs::write(to, text)?;

@@ -2,8 +2,8 @@
 //!
 //! PROBLEM     A copied listing is only correct on the day when it is copied.
 //! IDEA        A comment on the line above the fence names the source of the listing.
-//!             `<!-- crates/core/src/node.rs -->` is a whole file without the module documentation
-//!             at its top. `<!-- crates/core/src/node.rs trait Node -->` is one item of the file,
+//!             `<!-- crates/base/core/src/node.rs -->` is a whole file without the module documentation
+//!             at its top. `<!-- crates/base/core/src/node.rs trait Node -->` is one item of the file,
 //!             with its documentation and attributes. The document is plain Markdown, and can be
 //!             read without a tool. `cargo xtask tidy` compares the listings with the code, and
 //!             `cargo xtask guide` updates them.
@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn fills_in_what_the_code_says_now() {
         let tree = Tree::find().unwrap();
-        let stale = "<!-- crates/algorithms/src/abd.rs struct Stamp -->\n```rust\nold\n```\nend\n";
+        let stale = "<!-- crates/simulator/algorithms/src/abd.rs struct Stamp -->\n```rust\nold\n```\nend\n";
         let fresh = refill(&tree, stale).unwrap();
         assert!(fresh.contains("\npub struct Stamp {\n"), "{fresh}");
         assert!(!fresh.contains("old") && fresh.ends_with("```\nend\n"), "{fresh}");

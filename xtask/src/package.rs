@@ -45,13 +45,13 @@ const SOURCES: [&str; 11] = [
     "docs/",
     "guide/src/",
     "nodes/",
-    "scenarios/",
+    "demos/scenarios/",
     "tour/",
 ];
 
 /// If `sources` is too large with the figures' WebAssembly, it goes without. The guide's figures
 /// then say where to get it.
-const OPTIONAL: &str = "crates/sources/carried/tour/assets/nodes.js";
+const OPTIONAL: &str = "crates/build/sources/carried/tour/assets/nodes.js";
 
 /// The package that people install. Its profiles apply to all other packages, too.
 const PROGRAM: &str = "crates/cli";
@@ -65,17 +65,15 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         }
     }
     let manifest = tree.text("Cargo.toml")?;
-    write(&copy.join("Cargo.toml"), workspace(&manifest)?)?;
+    let members = published(tree)?;
+    write(&copy.join("Cargo.toml"), workspace(&manifest, &members)?)?;
     // Cargo puts the README of the workspace into each package that inherits it.
     for file in ["Cargo.lock", "README.md"] {
         write(&copy.join(file), tree.text(file)?)?;
     }
-    for file in tree.ending("/Cargo.toml").filter(|file| file.starts_with("crates/")) {
-        let text = tree.text(file)?;
-        if !text.contains("\npublish = false") {
-            let folder = file.trim_end_matches("/Cargo.toml");
-            Package { tree, folder, to: copy.join(folder) }.copy(&text, &manifest)?;
-        }
+    for folder in members {
+        let text = tree.text(&format!("{folder}/Cargo.toml"))?;
+        Package { tree, folder, to: copy.join(folder) }.copy(&text, &manifest)?;
     }
     let mut are_small = pack(tree, &copy, &made)?;
     if !are_small {
@@ -84,6 +82,17 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         are_small = pack(tree, &copy, &made)?;
     }
     Ok(are_small && (!options.iter().any(|option| option == "--check") || is_whole(&made)?))
+}
+
+/// The directories of the packages that go to the registry.
+fn published(tree: &Tree) -> Result<Vec<&str>> {
+    let mut directories = Vec::new();
+    for file in tree.ending("/Cargo.toml").filter(|file| file.starts_with("crates/")) {
+        if !tree.text(file)?.contains("\npublish = false") {
+            directories.push(file.trim_end_matches("/Cargo.toml"));
+        }
+    }
+    Ok(directories)
 }
 
 /// Packs the copy of the workspace. Returns whether no package is too large.
@@ -97,10 +106,10 @@ fn pack(tree: &Tree, copy: &Path, made: &Path) -> Result<bool> {
 
 /// The manifest of the workspace, for the packed packages only. The profiles are left out, because
 /// only the installed package has them.
-fn workspace(manifest: &str) -> Result<String> {
+fn workspace(manifest: &str, members: &[&str]) -> Result<String> {
     let (start, rest) = manifest.split_once("members = [").context("the workspace has members")?;
     let kept = sections(rest).into_iter().skip(1).filter(|text| !text.starts_with("[profile."));
-    Ok(format!("{start}members = [\"crates/*\"]\n\n{}", kept.collect::<String>()))
+    Ok(format!("{start}members = {members:?}\n\n{}", kept.collect::<String>()))
 }
 
 /// A manifest in parts: the text before the first `[section]`, then each section.
@@ -119,7 +128,7 @@ fn sections(manifest: &str) -> Vec<&str> {
 /// A package of the checkout, with its folder in the copy.
 struct Package<'a> {
     tree: &'a Tree,
-    /// `crates/core`
+    /// `crates/base/core`
     folder: &'a str,
     to: PathBuf,
 }
@@ -135,7 +144,8 @@ impl Package<'_> {
             let profiles =
                 sections(workspace).into_iter().filter(|it| it.starts_with("[profile.release"));
             let lines = profiles.flat_map(|section| section.split_inclusive('\n'));
-            kept.extend(lines.filter(|line| self.is_for_a_packed_package(line)));
+            let packed = published(self.tree)?;
+            kept.extend(lines.filter(|line| is_for_a_packed_package(line, &packed)));
         }
         write(&self.to.join("Cargo.toml"), kept.concat())?;
         for license in ["LICENSE-APACHE", "LICENSE-MIT"] {
@@ -155,16 +165,6 @@ impl Package<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Whether a line of a profile names no package that stays in the repository.
-    fn is_for_a_packed_package(&self, line: &str) -> bool {
-        let name = line.strip_prefix("splitbrain-").and_then(|rest| rest.split(['.', ' ']).next());
-        let is_packed = |name: &str| {
-            let file = format!("crates/{name}/Cargo.toml");
-            self.tree.text(&file).is_ok_and(|text| !text.contains("\npublish = false"))
-        };
-        name.is_none_or(is_packed)
     }
 
     /// The text of a source file of this package. Each path that leads out of the package is
@@ -215,6 +215,12 @@ impl Package<'_> {
         }
         Ok(is_found)
     }
+}
+
+/// Whether a line of a profile names no package that stays in the repository.
+fn is_for_a_packed_package(line: &str, packed: &[&str]) -> bool {
+    let name = line.strip_prefix("splitbrain-").and_then(|rest| rest.split(['.', ' ']).next());
+    name.is_none_or(|name| packed.iter().any(|directory| Path::new(directory).ends_with(name)))
 }
 
 /// Whether this is one of the guide's pictures, which the program only has inside the tour's pages.
@@ -333,12 +339,16 @@ mod tests {
             let text = format!("a({text:?}, b)");
             assert_eq!(package.carrying(name, &text).unwrap(), format!("a({expected:?}, b)"));
         };
-        check("src/a/b.rs", "../../../../scenarios/", "../../carried/scenarios/");
+        check("src/a/b.rs", "../../../../demos/scenarios/", "../../carried/demos/scenarios/");
         check("src/a.rs", "../", "../");
-        check("build.rs", "../builder/src/patch.rs", "carried/crates/builder/src/patch.rs");
+        check(
+            "build.rs",
+            "../build/builder/src/patch.rs",
+            "carried/crates/build/builder/src/patch.rs",
+        );
         check("src/a/b.rs", "../main.rs", "../main.rs");
         check("src/a/b.rs", "../../../../unheard-of", "../../../../unheard-of");
-        assert!(to.join("carried/crates/builder/src/patch.rs").is_file());
+        assert!(to.join("carried/crates/build/builder/src/patch.rs").is_file());
         fs::remove_dir_all(to).unwrap();
     }
 

@@ -25,7 +25,7 @@ pub(crate) fn check(tree: &Tree) -> Result<bool> {
 /// The program of an example. For `cargo demo` and `cargo example NAME`, this is the program that
 /// the gate has built, because cargo would build it again.
 fn program(tree: &Tree, example: &Example) -> Result<Command> {
-    let demo = (example.command == "cargo demo").then_some("splitbrain-first");
+    let demo = (example.command == "cargo demo").then_some("splitbrain-demo");
     if let Some(name) = demo.or_else(|| example.command.strip_prefix("cargo example ")) {
         return Ok(tree.built(&format!("examples/{name}")));
     }

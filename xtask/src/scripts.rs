@@ -21,11 +21,11 @@ const RUFF_ENVIRONMENT: &str = "target/ruff";
 /// many files have the same name. A `*` stands for each directory in turn.
 const PYTHON_PROGRAMS: [&str; 2] = [
     "course/shift/test/ course/shop/given/oncall.py",
-    "crates/stack-run/src/backend/hooks/python/",
+    "crates/services/stack-run/src/backend/hooks/python/",
 ];
 /// The same, for the programs that import third-party libraries.
 const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 18] = [
-    "course/analysis/guided/ crates/stack/src/report/bug_report/",
+    "course/analysis/guided/ crates/services/stack/src/report/bug_report/",
     "crates/cli/tests/machines/python_lines/",
     "demos/clusters/*/",
     "demos/compose/",

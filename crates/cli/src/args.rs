@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{CommandFactory, Parser, Subcommand};
+use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_course::commands;
-use splitbrain_judges::show::visible::wrapped;
 use splitbrain_runner::{campaign, compare, explore, replay, sim};
 
 use crate::options;

@@ -3,9 +3,9 @@
 use std::io::{ErrorKind, IsTerminal as _};
 
 use anyhow::Result;
+use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
-use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::{write_err, write_out};
+use splitbrain_search::{write_err, write_out};
 use splitbrain_serve::{Contents, Source, back_up, check_backup};
 
 use crate::credentials::password;

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use clap::Args;
 use splitbrain_builder::{Program, current_name};
-use splitbrain_lab::write_out;
 use splitbrain_runner::outputs::{self, Kind};
+use splitbrain_search::write_out;
 
 use crate::{catalog, compiled};
 

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use anyhow::{Result, anyhow, bail};
 use splitbrain_builder::{Kind, Node, current_name};
-use splitbrain_lab::write_out;
 use splitbrain_runner::{columns, nearest, read_text};
+use splitbrain_search::write_out;
 
 /// The headings in the list of all built-in nodes.
 const NODES: &str = "Nodes, with their workloads:\n\n";

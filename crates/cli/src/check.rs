@@ -11,13 +11,15 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::json;
-use splitbrain_check::format::{Caveats, Nemesis};
-use splitbrain_check::object::{Fact, OBJECTS, Object, Question, guess, judge_guessed, symptom};
-use splitbrain_check::show::visible::{count, wrapped};
-use splitbrain_check::{Budget, FileError, Format, Value};
 use splitbrain_core::{Validity, Verdict, remark};
-use splitbrain_lab::{write_err, write_out};
+use splitbrain_histories::format::{Caveats, Nemesis};
+use splitbrain_histories::object::{
+    Fact, OBJECTS, Object, Question, guess, judge_guessed, symptom,
+};
+use splitbrain_histories::show::visible::{count, wrapped};
+use splitbrain_histories::{Budget, FileError, Format, Value};
 use splitbrain_runner::{COULD_NOT_RUN, columns, nearest};
+use splitbrain_search::{write_err, write_out};
 
 use crate::options::check::{Check, Reading};
 use read::{Held, Keep, Stopped, Whole, history_in, read, read_for_judge};

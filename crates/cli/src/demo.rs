@@ -8,10 +8,10 @@ use std::sync::atomic::AtomicBool;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use splitbrain_core::Validity;
-use splitbrain_first::Cast;
-use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::{Session, runs, write_out};
+use splitbrain_demo::Cast;
 use splitbrain_runner::{COULD_NOT_RUN, nearest};
+use splitbrain_search::{Session, runs, write_out};
+use splitbrain_term::Interrupt;
 use splitbrain_viewer::show;
 
 use crate::lab::LAB;
@@ -81,11 +81,11 @@ fn partition(node: &str, is_viewed: bool, library: &dyn NodeLibrary) -> Result<u
     let (status, folder) = if let Some(subject) = linked(library.subject(node))? {
         write_out(&heading)?;
         let stop = AtomicBool::new(false);
-        let (report, folder) = splitbrain_first::partition(&session, &*subject, &stop)?;
+        let (report, folder) = splitbrain_demo::partition(&session, &*subject, &stop)?;
         (report.validity().exit_status(), folder)
     } else {
         let (mut program, plan) =
-            (nodes::command(node, Job::Short)?, splitbrain_first::partitioned());
+            (nodes::command(node, Job::Short)?, splitbrain_demo::partitioned());
         write_out(&heading)?;
         program.args(["--seeds", &format!("{:?}", plan.seeds)]);
         let status = program.args(["--config", &serde_json::to_string(&plan.config)?]).status()?;
@@ -101,7 +101,7 @@ fn partition(node: &str, is_viewed: bool, library: &dyn NodeLibrary) -> Result<u
 fn view_split_brain(library: &dyn NodeLibrary) -> Result<u8> {
     let (session, villain) = (Session::here(false), library.subject("primary-backup")?);
     // Ctrl-C must end the server afterwards, and not only set a flag.
-    let (_, folder) = splitbrain_first::lose_a_write(&session, &*villain, &AtomicBool::new(false))?;
+    let (_, folder) = splitbrain_demo::lose_a_write(&session, &*villain, &AtomicBool::new(false))?;
     show(&folder.context("failed to save the run")?, LAB)
 }
 
@@ -110,5 +110,5 @@ fn view_split_brain(library: &dyn NodeLibrary) -> Result<u8> {
 fn split_brain(library: &dyn NodeLibrary) -> Result<u8> {
     let (villain, hero) = (library.subject("primary-backup")?, library.subject("abd")?);
     let cast = Cast { villain: &*villain, hero: &*hero };
-    Ok(splitbrain_first::split_brain(&cast, Interrupt::on_signals()?.flag())?)
+    Ok(splitbrain_demo::split_brain(&cast, Interrupt::on_signals()?.flag())?)
 }

@@ -20,7 +20,7 @@ impl NodeLibrary for FirstNodes {
     fn subject(&self, name: &str) -> Result<Box<dyn Subject>> {
         let Settings { tolerance, config, .. } =
             Settings::from_json(&catalog::find(name)?.settings())?;
-        splitbrain_first::node(name, tolerance, Some(config)).ok_or_else(|| Missing::node(name))
+        splitbrain_demo::node(name, tolerance, Some(config)).ok_or_else(|| Missing::node(name))
     }
 
     fn explored(&self) -> Result<Vec<Explorable>> {

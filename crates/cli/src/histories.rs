@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Command, FromArgMatches};
 use splitbrain_course::commands as course;
-use splitbrain_formats::run_formats::{self, RunFormat};
-use splitbrain_lab::runs;
+use splitbrain_run_files::run_formats::{self, RunFormat};
 use splitbrain_runner::outputs::{self, Kind};
+use splitbrain_search::runs;
 use splitbrain_viewer::View;
 
 use crate::lab::LAB;

@@ -75,8 +75,8 @@ use std::process::ExitCode;
 use anyhow::{Result, bail};
 use clap::FromArgMatches;
 use splitbrain_course::commands as course;
-use splitbrain_lab::{write_err, write_out};
 use splitbrain_runner::{COULD_NOT_RUN, nearest};
+use splitbrain_search::{write_err, write_out};
 
 use args::{Cli, Command};
 use lab::LAB;
@@ -285,13 +285,13 @@ const WELCOME: &str = "splitbrain: a laboratory for distributed systems
 /// The page on a finding or a limit. The case of the id does not matter, because ids are written in
 /// different ways: `G-single`, `LIN-INVERSION`.
 fn page(id: &str) -> Option<String> {
-    let known = splitbrain_judges::ids().find(|known| known.eq_ignore_ascii_case(id));
-    let finding = known.and_then(splitbrain_judges::explain).map(String::from);
+    let known = splitbrain_checkers::ids().find(|known| known.eq_ignore_ascii_case(id));
+    let finding = known.and_then(splitbrain_checkers::explain).map(String::from);
     finding.or_else(|| course::explain(&id.to_lowercase()))
 }
 
 fn explain(id: Option<&str>) -> Result<u8> {
-    let ids = || splitbrain_judges::ids().chain(course::limits());
+    let ids = || splitbrain_checkers::ids().chain(course::limits());
     let Some(id) = id else {
         let ids: Vec<&str> = ids().collect();
         page::print(&format!("{}\n", ids.join("\n")))?;
@@ -313,7 +313,7 @@ mod tests {
 
     #[test]
     fn every_id_that_is_printed_has_its_page() {
-        for id in splitbrain_judges::ids().chain(course::limits()) {
+        for id in splitbrain_checkers::ids().chain(course::limits()) {
             for typed in [id.to_owned(), id.to_lowercase(), id.to_uppercase()] {
                 assert!(page(&typed).is_some(), "{typed}");
             }

@@ -7,13 +7,13 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use splitbrain_builder::{Kind, Node, Sources, Speed, current_name};
+use splitbrain_checkers::show::visible::plural;
 use splitbrain_explore::{Bounds, Case};
-use splitbrain_interrupt::Interrupt;
-use splitbrain_judges::show::visible::plural;
-use splitbrain_lab::write_out;
 use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::{Command, Program, Settings, Typed};
+use splitbrain_search::write_out;
+use splitbrain_term::Interrupt;
 
 use crate::missing::linked;
 use crate::node_library::NodeLibrary;

@@ -8,9 +8,9 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use console::Term;
-use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::write_out;
+use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_runner::columns::COLUMNS;
+use splitbrain_search::write_out;
 
 /// Prints a text, page by page if it does not fit on the terminal.
 pub(crate) fn print(text: &str) -> std::io::Result<()> {
@@ -86,7 +86,7 @@ mod tests {
     #[test]
     fn every_page_fits_and_loses_no_word() {
         let words = |text: &str| text.split_whitespace().map(String::from).collect::<Vec<_>>();
-        for page in splitbrain_judges::ids().filter_map(splitbrain_judges::explain) {
+        for page in splitbrain_checkers::ids().filter_map(splitbrain_checkers::explain) {
             let fitted = fitted(page);
             assert_eq!(words(&fitted), words(page));
             let longest = fitted.lines().max_by_key(|line| line.chars().count()).unwrap_or("");

@@ -6,16 +6,16 @@ use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
 use splitbrain_builder::current_name;
+use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_course::commands::{self as course, Consent};
-use splitbrain_formats::kept::{Kept, about_from_verdict, is_of_a_program};
-use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::{
-    Evidence, Session, all_shapes, same_as_text, transcript, whole_story, with_lies_marked,
-    write_out,
+use splitbrain_report::{
+    Evidence, all_shapes, same_as_text, transcript, whole_story, with_lies_marked,
 };
+use splitbrain_run_files::kept::{Kept, about_from_verdict, is_of_a_program};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_runner::replay::{Replay, Saved};
 use splitbrain_runner::{Command, explore, read_recipe};
+use splitbrain_search::{Session, write_out};
 use splitbrain_sim::Recipe;
 
 use crate::catalog;

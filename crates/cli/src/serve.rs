@@ -12,12 +12,12 @@ use anyhow::{Context as _, Result, ensure};
 use splitbrain_core::NodeId;
 use splitbrain_course::commands as course;
 use splitbrain_course::folder::Folder;
-use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::write_out;
 use splitbrain_maelstrom::guest::SLOWDOWN;
+use splitbrain_search::write_out;
 use splitbrain_serve::{
     Address, Begin, Clocks, Cluster, Members, Protection, Protocol, Reach, Settings, TestDisk,
 };
+use splitbrain_term::Interrupt;
 
 use crate::missing::linked;
 use crate::node_library::NodeLibrary;

@@ -8,13 +8,13 @@ use anyhow::{Result, anyhow, ensure};
 use splitbrain_builder::Program;
 use splitbrain_core::Validity;
 use splitbrain_course::commands::{Code, Consent, build_service};
-use splitbrain_interrupt::Interrupt;
 use splitbrain_runner::replay::Replay;
 use splitbrain_stack::campaign::{self, Request};
 use splitbrain_stack::{
     Budget, FaultKind, Options, RacePart, Races, ReplayAction, ReplayOptions, parse_injection,
 };
 use splitbrain_stack_init::{ClientOptions, ClientSource, Programs};
+use splitbrain_term::Interrupt;
 
 use crate::nodes::QUEUE;
 use crate::options::init::NewClient;

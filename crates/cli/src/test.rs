@@ -9,19 +9,17 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use splitbrain_checkers::Judge;
+use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::account::Account;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::Sizes;
 use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity, quantity};
-use splitbrain_judges::Judge;
-use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::{
-    CAUSES, Counts, Evidence, Keep, Latency, Metrics, Requests, Screen, Session, Step, runs,
-    write_err, write_out,
-};
 use splitbrain_maelstrom::effect::Effect;
 use splitbrain_maelstrom::host::{Nemesis, Observed, test_with};
 use splitbrain_maelstrom::{Interrupt, Log, Refusals, Report, TestOptions, TestRun};
+use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Requests, Screen, Step};
+use splitbrain_search::{Keep, Session, runs, write_err, write_out};
 
 use crate::options::test::Stray;
 use crate::options::test::Test;
@@ -129,7 +127,7 @@ fn tell<W: Judge>(
     let json = as_json(options, folder, run, observed, symptom.as_ref());
     let json = format!("{json:#}\n");
     let mut history = Vec::new();
-    splitbrain_judges::write(&run.history, &mut history)?;
+    splitbrain_checkers::write(&run.history, &mut history)?;
     let history = String::from_utf8(history)?;
     let keep = Keep {
         verdict: &json,

@@ -1,11 +1,11 @@
 //! From a workload's name to its type.
 
 use anyhow::{Result, bail};
+use splitbrain_checkers::Judge;
 use splitbrain_core::workload::{
     Workload, bank, broadcast, cache, chat, contracts, dht, echo, g_counter, g_set, kafka, ledger,
     lin_kv, pn_counter, service, txn_list_append, txn_rw_register, unique_ids,
 };
-use splitbrain_judges::Judge;
 use splitbrain_runner::nearest;
 
 /// An action for a workload of which only the name is known.

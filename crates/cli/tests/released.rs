@@ -14,18 +14,19 @@ use splitbrain_algorithms::echo::Echo;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{Finding, History, Injection, Time, Trace, Validity};
 use splitbrain_course::{Bug, Folder, Hint, Reference, Settings, exercises};
-use splitbrain_interrupt::Interrupt;
-use splitbrain_lab::exercise::{
+use splitbrain_maelstrom::effect::Effect;
+use splitbrain_report::Style;
+use splitbrain_search::Progress;
+use splitbrain_search::exercise::{
     Assignment, Exercise, GradeError, Graded, Grader, Grades, Learner, Limit, Measure, Measured,
     Medal, Named, Proof, Runs, Stage, Standing, Terms, Thousandths, Worlds, grade, grade_for,
     grade_on,
 };
-use splitbrain_lab::{Progress, Style};
-use splitbrain_maelstrom::effect::Effect;
 use splitbrain_serve::chaos::{self, Action, Counted, HasError, News, Options, Ordeal, Run};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::{self, Amount};
 use splitbrain_sim::{Config, Duty, Metrics, Variety};
+use splitbrain_term::Interrupt;
 
 #[expect(unused_imports, reason = "the paths only have to exist")]
 mod moved {
@@ -33,8 +34,9 @@ mod moved {
     use splitbrain::load::sessions;
     use splitbrain::task::{Draw, Failed, Passed, Task, error_budget, main, placement, test};
     use splitbrain_core::{Api, Data, Described};
-    use splitbrain_lab::exercise::{Ask, PROGRESS, Prover, SHRINK, Without, prover, what_if};
-    use splitbrain_lab::{chart, comparison, runs, task, trace_file};
+    use splitbrain_report::{chart, trace_file};
+    use splitbrain_search::exercise::{Ask, PROGRESS, Prover, SHRINK, Without, prover, what_if};
+    use splitbrain_search::{comparison, runs, task};
     use splitbrain_sim::nemesis::FaultPlan;
     use splitbrain_sim::{Subject, Tolerance, deployment, draw_world, nemesis};
 }

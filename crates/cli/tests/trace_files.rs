@@ -10,8 +10,9 @@ use serde_json::json;
 use splitbrain::workload::lin_kv::{LinKv, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms, us};
 use splitbrain_core::{EventKind, FaultKind, Trace};
-use splitbrain_lab::trace_file::{About, TraceFile, write};
-use splitbrain_lab::{Control, Plan, campaign, evidence};
+use splitbrain_report::evidence;
+use splitbrain_report::trace_file::{About, TraceFile, write};
+use splitbrain_search::{Control, Plan, campaign};
 use splitbrain_sim::{Config, Detail, Recipe, Run, Subject, run};
 
 /// Compares a run with its two files.
@@ -51,7 +52,7 @@ fn smallest(subject: &dyn Subject, config: Config) -> (Recipe, Run) {
 
 #[test]
 fn a_split_brain() {
-    let subject = splitbrain_first::node("primary-backup", <_>::default(), None).expect("known");
+    let subject = splitbrain_demo::node("primary-backup", <_>::default(), None).expect("known");
     let config = Config {
         nodes: 3,
         clients: 3,

@@ -12,8 +12,8 @@ use std::sync::atomic::AtomicBool;
 use serde_json::{Value, json};
 use splitbrain::ms;
 use splitbrain_core::{EventKind, FaultKind, Trace};
-use splitbrain_lab::trace_file::TraceFile;
-use splitbrain_lab::{Control, Plan, campaign, runs};
+use splitbrain_report::trace_file::TraceFile;
+use splitbrain_search::{Control, Plan, campaign, runs};
 use splitbrain_sim::Config;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_splitbrain");
@@ -107,7 +107,7 @@ impl Drop for Site {
 /// Keeps the run of the first demo.
 fn keep_split_brain(folder: &Path) {
     let subject =
-        splitbrain_first::node("primary-backup", splitbrain_sim::Tolerance::default(), None)
+        splitbrain_demo::node("primary-backup", splitbrain_sim::Tolerance::default(), None)
             .unwrap();
     let config = Config {
         nodes: 3,

@@ -4,10 +4,10 @@ use std::any::type_name;
 use std::ops::Range;
 use std::process::ExitCode;
 
+use splitbrain_checkers::Judge;
 use splitbrain_core::Node;
-use splitbrain_judges::Judge;
-use splitbrain_lab::{Measured, Plan, campaign};
 use splitbrain_runner::cores;
+use splitbrain_search::{Measured, Plan, campaign};
 use splitbrain_sim::{Config, Hosted};
 
 use crate::test::simulated::{Simulated, UNWATCHED};

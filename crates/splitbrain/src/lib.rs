@@ -66,13 +66,13 @@ pub use course::encoded;
 pub use course::exercise::exercise;
 #[cfg(feature = "transactions")]
 pub use course::store;
+pub use splitbrain_checkers::Judge;
 pub use splitbrain_core::{
     Api, CallId, Context, Damage, Data, Disk, ErrorCode, History, Node, NodeId, Ratio, Request,
     RequestId, Response, Rpc, Shapes, Time, Verdict, Wal, ms, story, us, workload,
 };
 /// The explorer, a model checker that tries every possible run of a small cluster, within bounds.
 pub use splitbrain_explore as explore;
-pub use splitbrain_judges::Judge;
 pub use splitbrain_sim::Config;
 pub use test::explored::explore;
 pub use test::{Test, judging, subject};

@@ -16,10 +16,27 @@
 //!
 #![cfg_attr(doc, doc = include_str!("own.md"))]
 
+pub(crate) mod isolation;
+#[cfg(feature = "logs")]
+mod logs;
+mod model;
+mod moved;
+pub(crate) mod repeat;
+mod requests;
+mod scheduled;
+mod stored;
+#[cfg(feature = "tokio")]
+mod tasks;
+mod tcp;
+
+pub use model::{Linearizable, Model};
+pub use moved::Moved;
+pub use repeat::Repeated;
+pub use requests::{Generate, Unjudged};
+pub use scheduled::Scheduled;
 pub use splitbrain_core::Rng;
 pub use splitbrain_core::opaque::{Mixed, OpaqueNode};
+pub use stored::Stored;
 #[cfg(feature = "tokio")]
-pub use splitbrain_own::{Async, AsyncNode, Disconnected, Io};
-pub use splitbrain_own::{
-    Generate, Linearizable, Model, Moved, Repeated, Scheduled, Stored, Tcp, Unjudged,
-};
+pub use tasks::{Async, AsyncNode, Disconnected, Io};
+pub use tcp::Tcp;

@@ -7,4 +7,4 @@
 pub use crate::course::function::main;
 pub use crate::course::{error_budget, placement};
 pub use splitbrain_core::{Finding, Key, Rng};
-pub use splitbrain_lab::task::{Draw, Failed, Passed, Task, Thousandths, test};
+pub use splitbrain_search::task::{Draw, Failed, Passed, Task, Thousandths, test};

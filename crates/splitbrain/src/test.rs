@@ -16,13 +16,13 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use splitbrain_checkers::Judge;
 use splitbrain_core::opaque::OpaqueNode;
 use splitbrain_core::{Data, Node};
 use splitbrain_explore::Shareable;
-use splitbrain_judges::Judge;
-use splitbrain_lab::{Budget, Plan};
 use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::{Clusters, Code, Program, Settings, Tolerates, Typed};
+use splitbrain_search::{Budget, Plan};
 use splitbrain_sim::deployment::{Deployment, Load};
 use splitbrain_sim::{
     Asking, Assumptions, Config, Declared, Delivery, Goal, Hosted, Judging, Pulse, Recipe, Rule,
@@ -89,7 +89,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     pub fn new() -> Self {
         // An async node has the name of the type within.
         let mut paths = type_name::<N>().split(['<', '>']);
-        let path = paths.find(|path| !path.starts_with("splitbrain_own::")).unwrap_or_default();
+        let path = paths.find(|path| !path.starts_with("splitbrain::own::")).unwrap_or_default();
         let mut clusters = Clusters::default();
         clusters.budget = (!N::IS_VALUE).then_some(Budget::FOREIGN);
         Self {
@@ -334,9 +334,9 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     /// # Panics
     /// If the settings are invalid, or the second process does not reach this call.
     #[cfg(feature = "own")]
-    pub fn repeat(&self) -> splitbrain_own::Repeated {
+    pub fn repeat(&self) -> crate::own::Repeated {
         let subject = &*(self.subject)(self);
-        splitbrain_own::repeat(subject, &self.plan(subject))
+        crate::own::repeat::repeat(subject, &self.plan(subject))
             .unwrap_or_else(|why| panic!("the runs of {} cannot be repeated: {why}", self.name))
     }
 
@@ -389,7 +389,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
         declared.measured = self.own_clusters().1;
         let hosted = hosted.also_aiming_at(observers.cloned().collect()).declaring(declared);
         #[cfg(feature = "own")]
-        let hosted = hosted.isolated(splitbrain_own::ISOLATION);
+        let hosted = hosted.isolated(crate::own::isolation::ISOLATION);
         let hosted = self.pulse.into_iter().fold(hosted, Hosted::with_pulse);
         self.assumptions.into_iter().fold(hosted, Hosted::assuming)
     }
@@ -458,7 +458,7 @@ pub(crate) fn plain<N: Node<Api: Judge>>(name: &str) -> Hosted<N> {
 
 /// Returns a workload's checker and history file writer.
 pub fn judging<W: Judge>() -> Judging<W> {
-    splitbrain_lab::judging()
+    splitbrain_search::judging()
 }
 
 /// How to invoke this program, for use in suggested commands.

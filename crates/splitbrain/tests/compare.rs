@@ -8,8 +8,9 @@ use std::{env, fs, process};
 use splitbrain::workload::echo::{Echo, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Test, ms};
 use splitbrain_core::Key;
-use splitbrain_lab::comparison::{Baseline, Comparison};
-use splitbrain_lab::{Control, Plan, Style};
+use splitbrain_report::Style;
+use splitbrain_search::comparison::{Baseline, Comparison};
+use splitbrain_search::{Control, Plan};
 
 const GOOD: u8 = 0;
 const SLOW_START: u8 = 1;

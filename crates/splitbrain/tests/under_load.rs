@@ -7,8 +7,9 @@ use std::{fs, process};
 use splitbrain::load::{Amount, Deployment, Limit, Load, Measure, Part};
 use splitbrain::{Config, Test, ms};
 use splitbrain_algorithms::echo::Echo;
-use splitbrain_lab::chart::Chart;
-use splitbrain_lab::{Control, Plan, Session, Style, Sweep};
+use splitbrain_report::Style;
+use splitbrain_report::chart::Chart;
+use splitbrain_search::{Control, Plan, Session, Sweep};
 use splitbrain_sim::{Deployed, Variety};
 
 /// A hundred users per second who try three times, and this rate in the third and fourth second.

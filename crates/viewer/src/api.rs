@@ -9,9 +9,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use splitbrain_core::{EventId, MessageId, Trace};
-use splitbrain_formats::kept::Kept;
-use splitbrain_formats::run_formats::RunFormat;
-use splitbrain_lab::trace_file::{About, without_bodies};
+use splitbrain_report::trace_file::{About, without_bodies};
+use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::run_formats::RunFormat;
 
 use crate::server::{Answer, DATA, Request};
 use crate::site::{Site, calls, chart, trace, written};
@@ -31,7 +31,7 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
         ["stage", ref id @ ..] => stage::describe(site, &id.join("/")).map(|it| Answer::json(&it)),
         ["search"] => return Answer::json(&json!({ "hits": search::search(&request.query) })),
         ["findings"] => return Answer::json(&json!(references::findings())),
-        ["findings", id] => splitbrain_judges::explain(id)
+        ["findings", id] => splitbrain_checkers::explain(id)
             .map(|page| Answer::json(&json!({ "id": id, "page": page })))
             .with_context(|| format!("no finding {id:?}")),
         ["runs", name, ref what @ ..] => match site.path(name) {

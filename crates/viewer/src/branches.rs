@@ -22,8 +22,9 @@ use serde_json::{Value, json};
 use splitbrain_builder::Node;
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_core::{EventId, NodeId, Time};
-use splitbrain_formats::kept::Kept;
-use splitbrain_lab::{runs, told};
+use splitbrain_report::told;
+use splitbrain_run_files::kept::Kept;
+use splitbrain_search::runs;
 use splitbrain_sim::{Choice, Config, Recipe};
 
 use crate::site::{BRANCH, ORIGIN, Site};
@@ -132,7 +133,8 @@ pub(crate) fn programs(site: &Site) -> Result<Value> {
         json!({ "name": name, "workload": workload, "summary": summary })
     }
     let exercises = (site.lab.exercises)().into_iter();
-    let exercises = exercises.filter(|(_, workload)| *workload != splitbrain_lab::grade::FUNCTION);
+    let exercises =
+        exercises.filter(|(_, workload)| *workload != splitbrain_search::grade::FUNCTION);
     let exercises = exercises.map(|(name, workload)| told([name, workload, "yours"]));
     let nodes = splitbrain_builder::all()?.into_iter().filter(Node::is_simulated);
     let nodes = nodes.map(|node| told([&node.name, &node.workload, &node.summary]));

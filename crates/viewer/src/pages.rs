@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use splitbrain_judges::show::place::escaped;
-use splitbrain_judges::show::theme;
+use splitbrain_checkers::show::place::escaped;
+use splitbrain_checkers::show::theme;
 use splitbrain_runner::nearest;
 
 use crate::{guide, manual, markdown};

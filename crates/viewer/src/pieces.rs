@@ -41,7 +41,7 @@ pub fn ids() -> Vec<String> {
     let id = |(path, _): (&str, &str)| {
         let path = path.strip_suffix(".txt")?;
         let figure = path.strip_prefix(FIGURES).map(|name| format!("figure/{name}"));
-        figure.or_else(|| Some(format!("demo/{}", path.strip_prefix("scenarios/")?)))
+        figure.or_else(|| Some(format!("demo/{}", path.strip_prefix("demos/scenarios/")?)))
     };
     splitbrain_sources::files().filter_map(id).collect()
 }
@@ -56,7 +56,7 @@ impl Piece {
         match id.split_once('/') {
             Some(("figure", name)) => Self::of_script(text(format!("{FIGURES}{name}.txt"))?),
             Some(("demo", name)) => {
-                let mut piece = Self::of_scenario(text(format!("scenarios/{name}.txt"))?)?;
+                let mut piece = Self::of_scenario(text(format!("demos/scenarios/{name}.txt"))?)?;
                 let all = splitbrain_builder::all()?.into_iter();
                 let shown = all.filter(|it| {
                     it.patch.as_ref().and_then(|patch| patch.header("scenario").ok()) == Some(name)

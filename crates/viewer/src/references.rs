@@ -9,10 +9,10 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use splitbrain_builder::Sources;
-use splitbrain_formats::kept::Kept;
-use splitbrain_formats::picture;
-use splitbrain_judges::show::place::escaped;
-use splitbrain_judges::show::visible::shown;
+use splitbrain_checkers::show::place::escaped;
+use splitbrain_checkers::show::visible::shown;
+use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::picture;
 
 use crate::pages::document;
 use crate::server::{Answer, DATA};
@@ -31,7 +31,7 @@ pub(crate) fn findings() -> BTreeMap<&'static str, String> {
     }
     // An id such as `G0-realtime` has the section of `G0`.
     let section = |id: &'static str| all.get(id).or_else(|| all.get(id.rsplit_once('-')?.0));
-    splitbrain_judges::ids().filter_map(|id| Some((id, section(id)?.clone()))).collect()
+    splitbrain_checkers::ids().filter_map(|id| Some((id, section(id)?.clone()))).collect()
 }
 
 /// The id of a finding as a link.
@@ -70,7 +70,7 @@ fn files(site: &Site, run: &Path) -> Vec<File> {
     for (path, text) in &sources {
         // A run of a planted bug has only the last part of each path. It may fit several files.
         let is_clear = sources.keys().filter(|other| last(other) == last(path)).count() == 1;
-        let whole = node.patch.is_none().then(|| format!("crates/algorithms/src/{path}"));
+        let whole = node.patch.is_none().then(|| format!("crates/simulator/algorithms/src/{path}"));
         let names = whole.into_iter().chain(is_clear.then(|| last(path))).collect();
         all.push(File { names, text: text.clone(), doubt });
     }

@@ -8,10 +8,10 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_core::SharedSort;
-use splitbrain_formats::kept::{self, Kept};
-use splitbrain_lab::chart::Chart;
-use splitbrain_lab::runs;
-use splitbrain_lab::trace_file::{self, About, MAGIC};
+use splitbrain_report::chart::Chart;
+use splitbrain_report::trace_file::{self, About, MAGIC};
+use splitbrain_run_files::kept::{self, Kept};
+use splitbrain_search::runs;
 
 use crate::builds::Builds;
 use crate::lab::Lab;

@@ -2,7 +2,7 @@
 //!
 //! RULES       A request names a piece, a bug that this piece offers, and moves. It names no file,
 //!             and no program other than a built-in node or an exercise of the lab folder.
-//! READ NEXT   pieces.rs, ../../runner/src/stage.rs
+//! READ NEXT   pieces.rs, ../../simulator/runner/src/stage.rs
 
 use std::fs;
 use std::path::Path;

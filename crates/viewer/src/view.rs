@@ -8,10 +8,10 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
-use splitbrain_formats::kept::{self, Kept};
-use splitbrain_judges::show::place::escaped;
-use splitbrain_judges::show::visible::shown;
-use splitbrain_lab::{runs, write_out};
+use splitbrain_checkers::show::place::escaped;
+use splitbrain_checkers::show::visible::shown;
+use splitbrain_run_files::kept::{self, Kept};
+use splitbrain_search::{runs, write_out};
 
 use crate::lab::Lab;
 use crate::pages::{self, document};
@@ -48,7 +48,7 @@ const HTML: &str = "text/html; charset=utf-8";
 /// Serves the pages until Ctrl-C.
 pub fn view(options: &View, lab: Lab) -> Result<u8> {
     if let Some(name) = &options.run
-        && (lab.exercises)().contains(&(name, splitbrain_lab::grade::FUNCTION))
+        && (lab.exercises)().contains(&(name, splitbrain_search::grade::FUNCTION))
     {
         anyhow::bail!("{name} is a function, so it has no run to view: splitbrain check {name}");
     }

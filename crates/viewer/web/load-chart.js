@@ -1,5 +1,5 @@
 /**
- * A chart of crates/lab/src/report/chart.rs at any width, as far as a moment. Its scales depend on the
+ * A chart of crates/simulator/report/src/chart.rs at any width, as far as a moment. Its scales depend on the
  * whole run, so nothing jumps while it grows.
  */
 import { fitted, textWidth } from './text.js';

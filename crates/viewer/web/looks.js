@@ -1,6 +1,6 @@
 /**
  * The styles of roles and of messages. `UPDATE=1 cargo test -p splitbrain-viewer looks` writes this
- * file from crates/judges/src/show/theme.rs, which the pictures without scripts read, too.
+ * file from crates/checking/checkers/src/show/theme.rs, which the pictures without scripts read, too.
  */
 
 /** @type {Looks} */

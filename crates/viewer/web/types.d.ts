@@ -438,7 +438,7 @@ type Part = (state: State, colours: () => Palette, name?: string) => HTMLElement
 
 type Sheet = import('./sheet.js').Sheet;
 
-/** A shape of a node: see crates/core/src/shapes.rs. */
+/** A shape of a node: see crates/base/core/src/shapes.rs. */
 type NodeShape =
   | { kind: 'value'; text: string }
   | { kind: 'log'; first: number; entries: [number, string][]; committed: number }

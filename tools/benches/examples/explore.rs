@@ -12,10 +12,10 @@ mod usage;
 use std::sync::atomic::AtomicBool;
 
 use splitbrain_algorithms::paxos::Paxos;
+use splitbrain_checkers::Judge as _;
 use splitbrain_core::NodeId;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
 use splitbrain_explore::{Asking, Bounds, Control, Model, Plan, Strategy, explore};
-use splitbrain_judges::Judge as _;
 
 fn paxos(clients: u16) -> Model<Paxos> {
     const SERVERS: u16 = 3;

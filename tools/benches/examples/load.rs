@@ -8,9 +8,9 @@ use std::time::Instant;
 
 use serde_json::json;
 use splitbrain_algorithms::raft::RaftKv;
+use splitbrain_checkers::Judge;
 use splitbrain_core::workload::service::{Backend, Message, Request, Service};
 use splitbrain_core::{Both, Context, ErrorCode, Node, NodeId, RequestId, Validity, ms};
-use splitbrain_judges::Judge;
 use splitbrain_sim::deployment::{Deployment, Load, Part};
 use splitbrain_sim::{Config, Detail, Hosted, Judging, Variety, draw_deployed, run};
 

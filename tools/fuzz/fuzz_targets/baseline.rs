@@ -4,8 +4,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use splitbrain_lab::Style;
-use splitbrain_lab::comparison::{Baseline, Comparison};
+use splitbrain_report::Style;
+use splitbrain_search::comparison::{Baseline, Comparison};
 
 fuzz_target!(|texts: (&str, &str)| {
     if let (Ok(old), Ok(new)) = (Baseline::from_json(texts.0), Baseline::from_json(texts.1)) {

@@ -4,7 +4,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use splitbrain_check::{Judge, read, read_header, write};
+use splitbrain_histories::{Judge, read, read_header, write};
 use splitbrain_core::workload::broadcast::Broadcast;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::workload::pn_counter::PnCounter;

@@ -4,9 +4,9 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use splitbrain_check::format::write;
-use splitbrain_check::object::{OBJECTS, Question, guess, judge_guessed};
-use splitbrain_check::{Budget, Format, Limits, Record, Records, Value};
+use splitbrain_histories::format::write;
+use splitbrain_histories::object::{OBJECTS, Question, guess, judge_guessed};
+use splitbrain_histories::{Budget, Format, Limits, Record, Records, Value};
 
 fn read(bytes: &[u8]) -> Vec<Record> {
     let limits = Limits { line_bytes: 1 << 16, file_bytes: 1 << 20 };

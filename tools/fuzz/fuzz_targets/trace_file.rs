@@ -5,7 +5,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use splitbrain_lab::trace_file::{MAGIC, TraceFile, write};
+use splitbrain_report::trace_file::{MAGIC, TraceFile, write};
 
 const TAGS: [&[u8; 4]; 10] = [
     b"INFO", b"LANE", b"TEXT", b"LABL", b"MESG", b"OPER", b"EVNT", b"BODY", b"DONE", b"NEWS",

@@ -4,7 +4,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use splitbrain_check::Value;
+use splitbrain_histories::Value;
 
 fuzz_target!(|text: &str| {
     if let Ok(value) = Value::parse(text) {

@@ -14,7 +14,7 @@ use splitbrain_viewer::pieces::Piece;
 use crate::write as write_file;
 
 /// The packages of the repository that the module uses.
-const OURS: [&str; 3] = ["core", "judges", "runner"];
+const OURS: [&str; 3] = ["splitbrain-checkers", "splitbrain-core", "splitbrain-runner"];
 
 /// A small module matters more than a fast one, because a run takes milliseconds.
 const WORKSPACE: &str = "
@@ -137,8 +137,8 @@ fn manifest(name: &str, kind: &str, texts: &[&str]) -> Result<String> {
          litemap = '*'\nserde = '*'\nserde_json = '*'\n"
     );
     for package in OURS {
-        let path = Path::new("crates").join(package).canonicalize()?;
-        writeln!(text, "splitbrain-{package}.path = {path:?}")?;
+        let path = Path::new(&topics::folder(package)).canonicalize()?;
+        writeln!(text, "{package}.path = {path:?}")?;
     }
     for package in topics::used(|topic| texts.iter().any(|text| text.contains(topic))) {
         let path = Path::new(&topics::folder(package)).canonicalize()?;

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, ensure};
 use splitbrain_builder::{Kind, Node, Optimisation, Program, Sources};
 use splitbrain_explore::Scenario;
-use splitbrain_lab::Budget;
 use splitbrain_runner::Settings;
+use splitbrain_search::Budget;
 use splitbrain_trials::{Built, Job, Outcome, Trial};
 
 /// What the user has asked for.
@@ -159,7 +159,7 @@ impl Planner<'_> {
         trials.extend(played.map(|(_, file)| Trial::Plays { scenario: file.clone(), update }));
         if node.is_found_by("scenario") {
             let name = node.header("scenario").context(format!("{}: no scenario", node.name))?;
-            trials.push(Trial::FailsIn(format!("scenarios/{name}.txt").into()));
+            trials.push(Trial::FailsIn(format!("demos/scenarios/{name}.txt").into()));
         }
         if node.is_simulated() && node.breaks.is_empty() {
             // The course runs a solution in all its clusters.
@@ -270,7 +270,8 @@ fn accusations(node: &Node) -> Result<Vec<PathBuf>> {
 
 fn scenarios(all: &[Node]) -> Result<Vec<(String, PathBuf)>> {
     let mut scenarios = Vec::new();
-    for file in files("scenarios")?.into_iter().filter(|it| it.extension() == Some("txt".as_ref()))
+    for file in
+        files("demos/scenarios")?.into_iter().filter(|it| it.extension() == Some("txt".as_ref()))
     {
         let named = || file.display().to_string();
         let node = Scenario::parse(&fs::read_to_string(&file)?).with_context(named)?.node;

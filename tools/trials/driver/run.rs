@@ -11,7 +11,7 @@ use std::time::Instant;
 use anyhow::{Context, Result, ensure};
 use splitbrain_builder::workspace::Workspace;
 use splitbrain_builder::{Library, Speed};
-use splitbrain_interrupt::Interrupt;
+use splitbrain_term::Interrupt;
 use splitbrain_trials::{Job, Outcome};
 
 use crate::plan::Unit;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use splitbrain_explore::{Control, Limits, Plan, Played, Replay, Scenario};
-use splitbrain_lab::{Style, telling};
+use splitbrain_report::{Style, telling};
 
 use crate::node::Tried;
 

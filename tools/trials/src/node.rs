@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use splitbrain_explore::Case;
-use splitbrain_lab::{Budget, Plan};
 use splitbrain_runner::{Program, read_recipe};
+use splitbrain_search::{Budget, Plan};
 use splitbrain_sim::{Detail, Effort, Recipe, Run, Subject, Variety, draw_world, run};
 
 use crate::job::Built;

@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use splitbrain_lab::comparison::{Baseline, Comparison, TOLERANCE_PERCENT};
-use splitbrain_lab::{Control, Session, Style};
+use splitbrain_report::Style;
+use splitbrain_search::comparison::{Baseline, Comparison, TOLERANCE_PERCENT};
+use splitbrain_search::{Control, Session};
 use splitbrain_sim::{Detail, Recipe, Variety, shrink};
 
 use crate::node::{SEEDS, SHRINKING, Tried, saved};

@@ -10,7 +10,7 @@
 use std::path::Path;
 
 use splitbrain_core::{Cited, EventId, EventKind, Trace};
-use splitbrain_lab::{CAUSES, Story, evidence, first_differing_step, step_of};
+use splitbrain_report::{CAUSES, Story, evidence, first_differing_step, step_of};
 use splitbrain_sim::{Detail, add_state_changes};
 
 use crate::node::{Tried, saved};

@@ -26,7 +26,7 @@ pub(super) fn compare(tree: &Tree, program: &str, quick: bool) -> Result<Vec<Lin
     let history = folder.join("awdit-history.txt");
     let history = history.to_str().context("the path of target is not text")?;
     let mut build = tree.cargo(&["build", "--quiet", "--release"]);
-    build.args(["--package", "splitbrain-check", "--example", "weak"]);
+    build.args(["--package", "splitbrain-histories", "--example", "weak"]);
     ensure!(build.status().context("start cargo")?.success(), "the example weak does not build");
     let ours = tree.root.join("target/release/examples/weak");
     let mut write = Command::new(&ours);

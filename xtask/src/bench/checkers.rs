@@ -29,7 +29,7 @@ impl<'a> Folders<'a> {
     /// The command for our judge, if there are any histories.
     pub(super) fn ours(&self, tree: &Tree) -> Option<Command> {
         let mut command = tree.cargo(&["run", "--quiet", "--release"]);
-        command.args(["--package", "splitbrain-check", "--example", "linearizability", "--"]);
+        command.args(["--package", "splitbrain-histories", "--example", "linearizability", "--"]);
         for (option, folder) in [("--porcupine", self.porcupine), ("--knossos", self.knossos)] {
             if let Some(folder) = folder {
                 command.arg(option).arg(folder);

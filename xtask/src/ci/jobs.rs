@@ -37,44 +37,60 @@ const CORE: [(&str, Steps); 9] = [
 
 /// The queued jobs that do not belong to a group, with their paths.
 const QUEUED: [(&str, Steps, &str); 30] = [
-    ("stack", steps::stack, "crates/machine/ crates/stack crates/cli/tests/machines"),
-    ("raft", steps::raft, "crates/algorithms/src/raft nodes/raft/ crates/core/ crates/sim/"),
+    (
+        "stack",
+        steps::stack,
+        "crates/services/machine/ crates/services/stack crates/cli/tests/machines",
+    ),
+    (
+        "raft",
+        steps::raft,
+        "crates/simulator/algorithms/src/raft nodes/raft/ crates/base/core/ crates/simulator/sim/",
+    ),
     (
         "searches",
         steps::searches,
-        "crates/check/ crates/core/ crates/explore/ crates/judges/ crates/lab/ crates/sim/ \
+        "crates/checking/histories/ crates/base/core/ crates/simulator/explore/ crates/checking/checkers/ crates/simulator/search/ crates/simulator/sim/ \
          crates/splitbrain/ demos/histories/ docs/reference/traits.md",
     ),
     (
         "servers",
         steps::servers,
-        "crates/maelstrom/ crates/process/ crates/proxy/ crates/queue/ crates/serve/ \
-         crates/systems/ crates/cli/ demos/python/ demos/servers/ xtask/src/chaos",
+        "crates/servers/maelstrom/ crates/base/process/ crates/servers/proxy/ crates/simulator/queue/ crates/servers/serve/ \
+         crates/topics/systems/ crates/cli/ demos/python/ demos/servers/ xtask/src/chaos",
     ),
     (
         "commands",
         steps::commands,
-        "crates/builder/ crates/cli/ crates/confine/ crates/course/ crates/runner/",
+        "crates/build/builder/ crates/cli/ crates/teaching/sandbox/ crates/teaching/course/ crates/simulator/runner/",
     ),
     (
         "http-proxy",
         steps::http_proxy,
-        "crates/gateway/ course/balancer/ course/overload/ crates/cli/tests/lab_proxy \
-         crates/cli/src/serve crates/course/src/commands/http_proxy",
+        "crates/teaching/gateway/ course/balancer/ course/overload/ crates/cli/tests/lab_proxy \
+         crates/cli/src/serve crates/teaching/course/src/commands/http_proxy",
     ),
-    ("runtimes", steps::runtimes, "crates/machine/ crates/stack crates/cli/tests/machines"),
-    ("shop-lab", steps::shop_lab, "course/shop/ crates/course/ crates/cli/tests/machines/track"),
+    (
+        "runtimes",
+        steps::runtimes,
+        "crates/services/machine/ crates/services/stack crates/cli/tests/machines",
+    ),
+    (
+        "shop-lab",
+        steps::shop_lab,
+        "course/shop/ crates/teaching/course/ crates/cli/tests/machines/track",
+    ),
     (
         "shift-lab",
         steps::shift_lab,
-        "course/shift/ crates/course/src/commands/shift crates/stack-run/src/run/phases/live \
-         crates/stack/src/commands/scenario crates/course/src/commands/report/shifts \
+        "course/shift/ crates/teaching/course/src/commands/shift crates/services/stack-run/src/run/phases/live \
+         crates/services/stack/src/commands/scenario crates/teaching/course/src/commands/report/shifts \
          crates/cli/tests/machines/live crates/cli/tests/machines/shifts",
     ),
     (
         "analysis",
         steps::analysis,
-        "course/analysis/ crates/course/ crates/cli/tests/machines/analysis",
+        "course/analysis/ crates/teaching/course/ crates/cli/tests/machines/analysis",
     ),
     (
         "guide",
@@ -87,7 +103,7 @@ const QUEUED: [(&str, Steps, &str); 30] = [
         steps::web,
         "crates/viewer/ guide/listings/automerge/ guide/src/contracts.md tour/ xtask/src/web",
     ),
-    ("site", steps::site, "tour/ crates/viewer/tests/web/ crates/sim/ xtask/src/site"),
+    ("site", steps::site, "tour/ crates/viewer/tests/web/ crates/simulator/sim/ xtask/src/site"),
     ("tour", steps::tour, "tour/ crates/viewer/tests/web/ xtask/src/tour"),
     (
         "demos",
@@ -97,14 +113,14 @@ const QUEUED: [(&str, Steps, &str); 30] = [
     (
         "clusters",
         steps::clusters,
-        "demos/clusters/ crates/stack crates/course/src/commands/demos xtask/src/clusters",
+        "demos/clusters/ crates/services/stack crates/teaching/course/src/commands/demos xtask/src/clusters",
     ),
     ("rustdoc", steps::rustdoc, "crates/ xtask/"),
     ("learner", steps::learner, "crates/cli/"),
     (
         "libraries",
         steps::libraries,
-        "libraries/ crates/bitcoin/ crates/own/ crates/seeded/ xtask/src/libraries",
+        "demos/libraries/ crates/topics/bitcoin/ crates/splitbrain/src/own/ crates/simulator/libc-shim/ xtask/src/libraries",
     ),
     ("macos", steps::macos, "crates/ xtask/src/macos"),
     ("package", steps::package, "crates/ Cargo.toml xtask/src/package"),
@@ -114,18 +130,18 @@ const QUEUED: [(&str, Steps, &str); 30] = [
     (
         "containers",
         steps::containers,
-        "crates/images/ crates/machine/ crates/stack demos/compose/ crates/cli/tests/machines/containers",
+        "crates/services/images/ crates/services/machine/ crates/services/stack demos/compose/ crates/cli/tests/machines/containers",
     ),
     (
         "python-lines",
         steps::python_lines,
-        "crates/machine/src/supervisor/channel crates/stack-run/src/backend/hooks \
+        "crates/services/machine/src/supervisor/channel crates/services/stack-run/src/backend/hooks \
          crates/cli/tests/machines/python_lines",
     ),
-    ("rust-lines", steps::rust_lines, "crates/machine/src/supervisor/tracee/native"),
-    ("suggestions", steps::suggestions, "demos/shop/express/ crates/stack/src/suggest"),
-    ("timelines", steps::timelines, "crates/lab/ tools/trials/"),
-    ("openraft", steps::openraft, "libraries/ xtask/src/libraries"),
+    ("rust-lines", steps::rust_lines, "crates/services/machine/src/supervisor/tracee/native"),
+    ("suggestions", steps::suggestions, "demos/shop/express/ crates/services/stack/src/suggest"),
+    ("timelines", steps::timelines, "crates/simulator/search/ tools/trials/"),
+    ("openraft", steps::openraft, "demos/libraries/ xtask/src/libraries"),
 ];
 
 /// Groups with a job for each file that matches a pattern, followed by the job's paths.
@@ -134,7 +150,7 @@ const GROUPS: [(&str, Steps, &str, &str); 11] = [
         "node",
         steps::node,
         "nodes/*/node.toml",
-        "nodes/*/ course/*/ crates/algorithms/src/* scenarios/ tools/trials/",
+        "nodes/*/ course/*/ crates/simulator/algorithms/src/* demos/scenarios/ tools/trials/",
     ),
     ("exercise", steps::exercise, "course/*/exercise.toml", "course/*/"),
     ("store", steps::store, "course/store/steps/store-*.toml", "course/store/"),
@@ -178,14 +194,15 @@ const GROUPS: [(&str, Steps, &str, &str); 11] = [
 const PARALLEL_GROUPS: [&str; 5] = ["node", "page", "planted", "projects", "releases"];
 /// The groups that check that known bugs are found, and the code that finds them.
 const KNOWN_BUG_GROUPS: [&str; 5] = ["axum", "express", "planted", "projects", "releases"];
-const BUG_FINDER_PATHS: &str = "crates/machine/ crates/stack";
+const BUG_FINDER_PATHS: &str = "crates/services/machine/ crates/services/stack";
 const SHOP_PATHS: &str = "demos/shop/ guide/listings/ crates/cli/tests/machines/shops";
 const LISTING_PATHS: &str = "guide/listings/ guide/recordings/ demos/shop/ \
                              guide/src/idempotent-endpoint.md guide/src/queues.md";
-const PROTOCOL_PATHS: &str = "demos/protocols/ crates/stack-model/src/protocol \
-                              crates/stack-model/src/config/presets xtask/src/protocols";
-const LAYOUT_PATHS: &str = "crates/builder/ crates/linked/ crates/sources/ xtask/src/layouts";
-const AARCH64_PATHS: &str = "tools/aarch64/ crates/machine/src/supervisor/arch";
+const PROTOCOL_PATHS: &str = "demos/protocols/ crates/services/stack-model/src/protocol \
+                              crates/services/stack-model/src/config/presets xtask/src/protocols";
+const LAYOUT_PATHS: &str =
+    "crates/build/builder/ crates/build/node-deps/ crates/build/sources/ xtask/src/layouts";
+const AARCH64_PATHS: &str = "tools/aarch64/ crates/services/machine/src/supervisor/arch";
 /// Functions in tools/aarch64/tests.sh. The shortest is first, because it also waits for the build.
 const AARCH64_TESTS: [&str; 4] = ["timer", "runtimes", "machines", "wallet"];
 

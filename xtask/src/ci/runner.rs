@@ -9,8 +9,8 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use splitbrain_interrupt::Interrupt;
 use splitbrain_process::Group;
+use splitbrain_term::Interrupt;
 
 use super::jobs::Job;
 use super::queue::{CatchUp, clean_commit, reopen};

@@ -141,7 +141,8 @@ pub(super) fn searches<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 pub(super) fn servers<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let logs = "The history and the logs of the servers are in target/tmp/chaos.";
     let planted = tree.cargo(&["build", "--workspace", "--example=planted-server"]);
-    let mut steps = vec![Step::run("planted", planted, "Update crates/serve/units/planted.")];
+    let mut steps =
+        vec![Step::run("planted", planted, "Update crates/servers/serve/units/planted.")];
     steps.extend(tests(tree, "servers", "all()", &[]));
     steps.extend([
         chore(tree, "exercise", course::run, &["--serve"], "A learner's servers do not work."),
@@ -235,7 +236,7 @@ pub(super) fn clusters<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 pub(super) fn rustdoc<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let mut rustdoc = tree.cargo(&["doc", "--no-deps", "--workspace", "--keep-going"]);
     // These are copies of other packages, with the same documentation.
-    rustdoc.args(["--exclude=splitbrain-check-units", "--exclude=splitbrain-serve-units"]);
+    rustdoc.args(["--exclude=splitbrain-histories-units", "--exclude=splitbrain-serve-units"]);
     rustdoc.env("RUSTDOCFLAGS", "-D warnings");
     vec![Step::run("rustdoc", rustdoc, "A link leads nowhere, or its markup is wrong.")]
 }
@@ -373,9 +374,8 @@ fn is_full() -> bool {
 fn build(tree: &Tree) -> Step<'_> {
     let mut build = tree.cargo(&["build", "--workspace", "--bin=splitbrain"]);
     build.args(["guest", "hopeful", "host", "supervisor"].map(|it| format!("--example={it}")));
-    build.args(
-        ["confine", "first", "site", "trials"].map(|it| format!("--example=splitbrain-{it}")),
-    );
+    build
+        .args(["demo", "sandbox", "site", "trials"].map(|it| format!("--example=splitbrain-{it}")));
     Step::run("build", build, "Fix the compiler's errors.")
 }
 

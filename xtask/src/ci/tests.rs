@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 use std::{env, fs, process};
 
-use splitbrain_interrupt::Interrupt;
+use splitbrain_term::Interrupt;
 
 use super::jobs::{self, Job};
 use super::queue::{self, CatchUp, PASSED, clean_commit, git};

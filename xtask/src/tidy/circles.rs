@@ -22,7 +22,7 @@ type Modules = BTreeMap<Path, String>;
 
 const WEB: &str = "crates/viewer/web/";
 /// The crates whose `lib.rs` declares each module after those that it imports.
-const ORDERED: [&str; 3] = ["crates/lab", "crates/sim", "crates/splitbrain"];
+const ORDERED: [&str; 3] = ["crates/simulator/search", "crates/simulator/sim", "crates/splitbrain"];
 /// The module of a crate, or of one of its modules, with the released names that only forward.
 const COMPAT: &str = "compat";
 
@@ -62,9 +62,8 @@ pub(super) fn circles(tree: &Tree) -> Result<Vec<Complaint>> {
 /// Finds product code that uses a name of a `compat.rs`.
 pub(super) fn old_names(tree: &Tree) -> Result<Vec<Complaint>> {
     let crates = crates(tree)?;
-    let name = |folder: &str| {
-        folder.replace("crates/splitbrain", "splitbrain").replace("crates/", "splitbrain_")
-    };
+    let name =
+        |folder: &str| format!("splitbrain_{}", folder.rsplit('/').next().unwrap_or_default());
     let mut complaints = Vec::new();
     for (folder, modules) in &crates {
         for (from, code) in modules.iter().filter(|(from, _)| from.iter().all(|it| it != COMPAT)) {

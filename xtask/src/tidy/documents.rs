@@ -18,7 +18,7 @@ const HOMES: [&str; 4] =
 
 const GLOSSARY: &str = "guide/src/glossary.md";
 const OUR_TERMS: &str = "docs/reference/glossary.md";
-const PAPERS: &str = "crates/algorithms/papers.toml";
+const PAPERS: &str = "crates/simulator/algorithms/papers.toml";
 
 /// Reference pages, which do not have to begin with an example.
 const LOOKED_UP: [&str; 6] = [

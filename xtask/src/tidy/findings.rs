@@ -12,7 +12,7 @@ use super::rust::Source;
 use super::{Complaint, ratchet};
 use crate::tree::Tree;
 
-const PAGES: &str = "crates/judges/src/explain/";
+const PAGES: &str = "crates/checking/checkers/src/explain/";
 
 /// Anomalies of transactions, with their established names.
 const OF_THE_FIELD: [&str; 15] = [

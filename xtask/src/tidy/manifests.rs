@@ -13,39 +13,53 @@ use crate::tree::Tree;
 const ARROWS: [(&str, &[&str]); 48] = [
     ("core", &[]),
     ("algorithms", &["core"]),
-    ("judges", &["core"]),
-    ("check", &["core", "judges"]),
-    ("check/units", &["core"]),
+    ("checkers", &["core"]),
+    ("histories", &["core", "checkers"]),
+    ("histories/units", &["core"]),
     ("sim", &["core"]),
     ("explore", &["core"]),
     ("scaling", &["core", "sim"]),
-    ("lab", &["core", "sim", "explore", "judges"]),
-    ("runner", &["core", "sim", "explore", "judges", "lab"]),
-    ("splitbrain", &["core", "sim", "explore", "judges", "lab", "runner", "runtime", "own"]),
-    ("runtime", &["core"]),
-    ("own", &["core", "judges", "lab", "seeded", "sim"]),
+    ("report", &["core", "sim", "explore", "checkers"]),
+    ("search", &["core", "sim", "explore", "checkers", "report"]),
+    ("runner", &["core", "sim", "explore", "checkers", "report", "search"]),
+    (
+        "splitbrain",
+        &[
+            "core",
+            "sim",
+            "explore",
+            "checkers",
+            "report",
+            "search",
+            "runner",
+            "store-runtime",
+            "libc-shim",
+        ],
+    ),
+    ("store-runtime", &["core"]),
     ("bitcoin", TOPIC),
     ("computing", TOPIC),
     ("network", TOPIC),
     ("replicas", TOPIC),
-    ("systems", &["algorithms", "core", "judges", "lab", "sim", "splitbrain"]),
-    ("seeded", &["core"]),
+    ("systems", &["algorithms", "core", "checkers", "report", "search", "sim", "splitbrain"]),
+    ("libc-shim", &["core"]),
     ("appendices", &[]),
     ("sources", &["appendices"]),
     ("process", &[]),
     ("proxy", &["process"]),
     ("builder", &["process", "sources"]),
-    ("formats", &["core", "judges", "lab", "runner", "sim"]),
+    ("run-files", &["core", "checkers", "report", "search", "runner", "sim"]),
     (
         "course",
         &[
             "builder",
             "core",
             "explore",
-            "formats",
-            "interrupt",
-            "judges",
-            "lab",
+            "run-files",
+            "term",
+            "checkers",
+            "report",
+            "search",
             "process",
             "runner",
             "scaling",
@@ -55,18 +69,29 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ),
     (
         "viewer",
-        &["builder", "core", "explore", "formats", "judges", "lab", "runner", "sim", "sources"],
+        &[
+            "builder",
+            "core",
+            "explore",
+            "run-files",
+            "checkers",
+            "report",
+            "search",
+            "runner",
+            "sim",
+            "sources",
+        ],
     ),
-    ("first", &["algorithms", "core", "lab", "sim"]),
-    ("interrupt", &[]),
-    ("confine", &[]),
+    ("demo", &["algorithms", "core", "report", "search", "sim"]),
+    ("term", &[]),
+    ("sandbox", &[]),
     (
-        "linked",
+        "node-deps",
         &[
             "bitcoin",
             "computing",
             "gateway",
-            "interrupt",
+            "term",
             "maelstrom",
             "network",
             "queue",
@@ -76,22 +101,36 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "systems",
         ],
     ),
-    ("maelstrom", &["core", "sim", "judges", "interrupt", "process"]),
+    ("maelstrom", &["core", "sim", "checkers", "term", "process"]),
     ("machine", &["core", "maelstrom", "sim"]),
     ("images", &[]),
-    ("stack-model", &["check", "core", "images", "machine", "proxy", "runner"]),
+    ("stack-model", &["histories", "core", "images", "machine", "proxy", "runner"]),
     (
         "stack-run",
-        &["check", "core", "lab", "machine", "process", "proxy", "runner", "stack-model"],
+        &[
+            "histories",
+            "core",
+            "report",
+            "search",
+            "machine",
+            "process",
+            "proxy",
+            "runner",
+            "stack-model",
+        ],
     ),
-    ("stack", &["check", "core", "lab", "machine", "runner", "stack-model", "stack-run"]),
+    (
+        "stack",
+        &["histories", "core", "report", "search", "machine", "runner", "stack-model", "stack-run"],
+    ),
     (
         "stack-init",
         &[
-            "check",
+            "histories",
             "core",
             "images",
-            "lab",
+            "report",
+            "search",
             "machine",
             "runner",
             "stack",
@@ -99,26 +138,27 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "stack-run",
         ],
     ),
-    ("gateway", &["core", "interrupt", "judges", "lab", "process", "sim"]),
+    ("gateway", &["core", "term", "checkers", "report", "search", "process", "sim"]),
     ("queue", &["runner"]),
-    ("serve", &["algorithms", "core", "interrupt", "maelstrom", "process", "proxy"]),
+    ("serve", &["algorithms", "core", "term", "maelstrom", "process", "proxy"]),
     (
         "serve/units",
-        &["algorithms", "core", "interrupt", "judges", "maelstrom", "process", "proxy", "sim"],
+        &["algorithms", "core", "term", "checkers", "maelstrom", "process", "proxy", "sim"],
     ),
     (
         "cli",
         &[
             "builder",
-            "check",
+            "histories",
             "core",
             "course",
             "explore",
-            "first",
-            "formats",
-            "interrupt",
-            "judges",
-            "lab",
+            "demo",
+            "run-files",
+            "term",
+            "checkers",
+            "report",
+            "search",
             "machine",
             "maelstrom",
             "queue",
@@ -132,26 +172,29 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "viewer",
         ],
     ),
-    ("subjects", &["algorithms", "builder", "core", "judges", "runner", "sim"]),
-    ("trials", &["core", "explore", "lab", "runner", "sim"]),
+    ("subjects", &["algorithms", "builder", "core", "checkers", "runner", "sim"]),
+    ("trials", &["core", "explore", "report", "search", "runner", "sim"]),
     ("site", &["builder", "viewer"]),
-    ("xtask", &["appendices", "interrupt", "process"]),
-    ("benches", &["core", "algorithms", "judges", "explore", "sim", "lab", "maelstrom"]),
+    ("xtask", &["appendices", "term", "process"]),
+    (
+        "benches",
+        &["core", "algorithms", "checkers", "explore", "sim", "report", "search", "maelstrom"],
+    ),
 ];
 
 /// What the package of a topic may use.
-const TOPIC: &[&str] = &["core", "judges", "lab", "sim", "splitbrain"];
+const TOPIC: &[&str] = &["core", "checkers", "report", "search", "sim", "splitbrain"];
 
 /// Our crates that a crate may use only in its tests.
 const TEST_ARROWS: [(&str, &[&str]); 10] = [
-    ("machine", &["lab"]),
+    ("machine", &["report", "search"]),
     ("course", &["splitbrain"]),
     ("cli", &["algorithms"]),
-    ("explore", &["algorithms", "judges", "sim"]),
-    ("algorithms", &["sim", "judges", "lab"]),
+    ("explore", &["algorithms", "checkers", "sim"]),
+    ("algorithms", &["sim", "checkers", "report", "search"]),
     ("maelstrom", &["algorithms"]),
-    ("serve", &["judges", "sim"]),
-    ("serve/units", &["judges"]),
+    ("serve", &["checkers", "sim"]),
+    ("serve/units", &["checkers"]),
     ("splitbrain", &["algorithms"]),
     (
         "trials",
@@ -160,7 +203,7 @@ const TEST_ARROWS: [(&str, &[&str]); 10] = [
             "builder",
             "computing",
             "gateway",
-            "interrupt",
+            "term",
             "maelstrom",
             "network",
             "queue",
@@ -174,8 +217,8 @@ const TEST_ARROWS: [(&str, &[&str]); 10] = [
 
 /// The crates that learners link to their programs, and the only foreign packages that these crates
 /// may use.
-const LIGHT: [&str; 14] = [
-    "runtime",
+const LIGHT: [&str; 15] = [
+    "store-runtime",
     "bitcoin",
     "computing",
     "network",
@@ -183,16 +226,22 @@ const LIGHT: [&str; 14] = [
     "systems",
     "core",
     "algorithms",
-    "judges",
+    "checkers",
     "sim",
     "explore",
-    "lab",
+    "report",
+    "search",
     "runner",
     "splitbrain",
 ];
 const LIGHT_DEPENDENCIES: [&str; 3] = ["litemap", "serde", "serde_json"];
-/// Packages that a single topic crate may also use.
-const TOPIC_DEPENDENCIES: [(&str, &str); 1] = [("bitcoin", "sha2")];
+/// Packages that a single topic crate or an optional feature may also use.
+const TOPIC_DEPENDENCIES: [(&str, &str); 4] = [
+    ("bitcoin", "sha2"),
+    ("splitbrain", "log"),
+    ("splitbrain", "tokio"),
+    ("splitbrain", "tracing-core"),
+];
 
 const PUBLIC_INDEX: &str = "\"registry+https://github.com/rust-lang/crates.io-index\"";
 
@@ -201,15 +250,17 @@ fn manifests(tree: &Tree) -> Result<Vec<(&str, &str, String)>> {
     let mut found = Vec::new();
     for file in tree.ending("/Cargo.toml") {
         let folder = file.trim_end_matches("/Cargo.toml");
-        if !["demos/", "libraries", "tools/fuzz", "tools/peers/"]
-            .iter()
-            .any(|it| folder.starts_with(it))
-        {
-            let name = folder.trim_start_matches("crates/").trim_start_matches("tools/");
-            found.push((name, file, tree.text(file)?));
+        if !["demos/", "tools/fuzz", "tools/peers/"].iter().any(|it| folder.starts_with(it)) {
+            found.push((short_name(folder), file, tree.text(file)?));
         }
     }
     Ok(found)
+}
+
+/// The directory of a crate without its group: `core` for `crates/base/core`.
+fn short_name(directory: &str) -> &str {
+    let path = directory.trim_start_matches("crates/").trim_start_matches("tools/");
+    path.split_once('/').map_or(path, |(_group, name)| name)
 }
 
 fn is_dependency(entry: &Entry<'_>) -> bool {
@@ -372,7 +423,7 @@ mod tests {
         assert_eq!(check("sim", "[dependencies]\nsplitbrain-core = { workspace = true }"), 0);
         assert_eq!(check("core", "[dependencies]\nsplitbrain-sim = { workspace = true }"), 1);
         assert_eq!(check("core", "[dependencies]\nsplitbrain-sim.workspace = true"), 1);
-        assert_eq!(check("check", "[dev-dependencies]\nsplitbrain-sim = { path = \"\" }"), 1);
+        assert_eq!(check("histories", "[dev-dependencies]\nsplitbrain-sim = { path = \"\" }"), 1);
         assert_eq!(check("algorithms", "[dev-dependencies]\nsplitbrain-sim = { path = \"\" }"), 0);
         assert_eq!(check("algorithms", "[dependencies]\nsplitbrain-sim = { path = \"\" }"), 1);
         assert_eq!(check("unheard-of", ""), 1);
@@ -393,7 +444,7 @@ mod tests {
             |line: &str| unexplained("f", &format!("[workspace.dependencies]\n{line}")).len();
         assert_eq!(check("clap = \"4\" # the command line"), 0);
         assert_eq!(check("clap = \"4\""), 1);
-        assert_eq!(check("splitbrain-core = { path = \"crates/core\" }"), 0);
+        assert_eq!(check("splitbrain-core = { path = \"crates/base/core\" }"), 0);
     }
 
     #[test]

@@ -14,29 +14,30 @@ const BYPASSES: [&str; 9] = [
     "io::stdout()",
     "print!",
     "println!",
-    "splitbrain_lab::write_",
+    "splitbrain_search::write_",
 ];
 
 /// The files that may bypass it, by the start of their paths.
 const EXCEPTIONS: [&str; 9] = [
-    "crates/stack-run/src/output.rs",
+    "crates/services/stack-run/src/output.rs",
     // The programs' own disks and terminals, and the private caches.
-    "crates/stack-run/src/backend/",
-    "crates/stack-run/src/runner/setup_cache.rs",
-    "crates/stack-run/src/runner/test_cache.rs",
+    "crates/services/stack-run/src/backend/",
+    "crates/services/stack-run/src/runner/setup_cache.rs",
+    "crates/services/stack-run/src/runner/test_cache.rs",
     // What the user's own shell command prints.
-    "crates/stack/src/commands/replay/shell.rs",
+    "crates/services/stack/src/commands/replay/shell.rs",
     // The binary trace, which is made from the redacted record.
-    "crates/stack/src/report/files.rs:trace_file::write",
+    "crates/services/stack/src/report/files.rs:trace_file::write",
     // The private backup of a visit.
-    "crates/stack-init/src/client/visit/journal.rs",
-    "crates/stack/src/testing.rs",
+    "crates/services/stack-init/src/client/visit/journal.rs",
+    "crates/services/stack/src/testing.rs",
     // The user's own files, which must keep the secrets that the user put there.
-    "crates/stack-init/src/files.rs",
+    "crates/services/stack-init/src/files.rs",
 ];
 
 pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {
-    let is_product = |file: &&str| file.starts_with("crates/stack") && !file.contains("tests");
+    let is_product =
+        |file: &&str| file.starts_with("crates/services/stack") && !file.contains("tests");
     let mut complaints = Vec::new();
     for file in tree.ending(".rs").filter(is_product) {
         let text = tree.text(file)?;
@@ -53,7 +54,7 @@ pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {
 }
 
 fn bypasses(line: &str) -> bool {
-    let is_import = line.starts_with("use splitbrain_lab::{") && line.contains("write_");
+    let is_import = line.starts_with("use splitbrain_search::{") && line.contains("write_");
     is_import || BYPASSES.iter().any(|call| line.contains(call) && !line.contains("is_terminal"))
 }
 
@@ -63,7 +64,7 @@ mod tests {
 
     #[test]
     fn only_writing_is_a_bypass() {
-        assert!(bypasses("use splitbrain_lab::{Session, write_out};"));
+        assert!(bypasses("use splitbrain_search::{Session, write_out};"));
         assert!(bypasses("    fs::write(path, text)?;"));
         assert!(!bypasses("    let is_watched = io::stdout().is_terminal();"));
     }

@@ -5,7 +5,7 @@
 /// lines.
 pub(super) const LONG_FUNCTIONS: &[(&str, &str, usize)] = &[
     // A table of events, one row after the other.
-    ("crates/lab/tests/pictures/worlds.rs", "busy", 118),
+    ("crates/simulator/report/tests/pictures/worlds.rs", "busy", 118),
 ];
 
 /// The maximum number of lines in a function, including its signature.
@@ -28,50 +28,62 @@ pub(super) const WORDS_MAX: usize = 50;
 /// can affect a verdict.
 pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     (
-        "crates/lab/src/search/campaign.rs",
+        "crates/simulator/search/src/campaign.rs",
         &["Instant", "std::fs"],
         "the elapsed time or the processor's is printed, or ends a test; it changes no run",
     ),
-    ("crates/lab/src/search/campaign/budget.rs", &["std::thread"], "it ends a slow shrinking"),
     (
-        "crates/lab/src/search/campaign/chunks.rs",
+        "crates/simulator/search/src/campaign/budget.rs",
+        &["std::thread"],
+        "it ends a slow shrinking",
+    ),
+    (
+        "crates/simulator/search/src/campaign/chunks.rs",
         &["std::thread"],
         "each thread runs some of the seeds",
     ),
-    ("crates/lab/src/search/campaign/each_seed.rs", &["std::thread"], "the same"),
+    ("crates/simulator/search/src/campaign/each_seed.rs", &["std::thread"], "the same"),
     (
         "crates/splitbrain/src/course/watchdog.rs",
         &["std::thread", "std::process", "env::var", "thread::"],
         "only time shows that a handler never returns; a run that ends is not affected",
     ),
-    ("crates/network/src/framing.rs", &["std::process"], "the exit status of a `main` function"),
-    ("crates/network/src/tap.rs", &["std::process"], "the same"),
-    ("crates/bitcoin/src/block_headers.rs", &["std::process"], "the same"),
-    ("crates/bitcoin/src/command.rs", &["std::process"], "the same"),
     (
-        "crates/network/src/tap/live.rs",
+        "crates/topics/network/src/framing.rs",
+        &["std::process"],
+        "the exit status of a `main` function",
+    ),
+    ("crates/topics/network/src/tap.rs", &["std::process"], "the same"),
+    ("crates/topics/bitcoin/src/block_headers.rs", &["std::process"], "the same"),
+    ("crates/topics/bitcoin/src/command.rs", &["std::process"], "the same"),
+    (
+        "crates/topics/network/src/tap/live.rs",
         &["std::fs", "fs::", "std::process", "env::args", "std::thread"],
         "the kernel pings a learner's host; no medal depends on it",
     ),
     ("crates/splitbrain/src/test/compared.rs", &["fs::"], "a test writes its first baseline"),
     (
-        "crates/lab/src/search/coverage.rs",
+        "crates/simulator/search/src/coverage.rs",
         &["std::thread", "Instant"],
         "each thread runs some of the seeds; the measured time is only shown with the progress",
     ),
     (
-        "crates/explore/src/search/breadth_first.rs",
+        "crates/simulator/explore/src/search/breadth_first.rs",
         &["std::thread"],
         "each thread explores some of the states; the verdict is the same on any number of them",
     ),
     (
-        "crates/core/src/side_by_side.rs",
+        "crates/base/core/src/side_by_side.rs",
         &["std::thread"],
         "threads carry out several tasks at once; the result is the same on any number of them",
     ),
-    ("crates/lab/src/terminal/runs.rs", &["std::fs", "fs::"], "runs are kept in .splitbrain/runs"),
     (
-        "crates/lab/src/terminal/session.rs",
+        "crates/simulator/search/src/terminal/runs.rs",
+        &["std::fs", "fs::"],
+        "runs are kept in .splitbrain/runs",
+    ),
+    (
+        "crates/simulator/search/src/terminal/session.rs",
         &["Instant", "env::var"],
         "progress and colour of a terminal",
     ),
@@ -92,7 +104,7 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     ),
     ("crates/splitbrain/src/course/error_budget.rs", &["std::process"], "the same"),
     ("crates/splitbrain/src/course/placement.rs", &["std::process"], "the same"),
-    ("crates/systems/src/supervisor.rs", &["std::process"], "the same"),
+    ("crates/topics/systems/src/supervisor.rs", &["std::process"], "the same"),
     (
         "crates/splitbrain/src/course/store/program.rs",
         &["std::process", "env::args"],
@@ -104,7 +116,7 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
 
 /// Modules that import each other: their folder, their names, the reason.
 pub(super) const CIRCLES: &[(&str, &str, &str)] = &[(
-    "crates/core/src/",
+    "crates/base/core/src/",
     "context, node, opaque",
     "the handlers of both kinds of nodes take a `Context`, which has the types of its node",
 )];

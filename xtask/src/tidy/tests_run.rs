@@ -15,7 +15,7 @@ pub(crate) const SLOW_TESTS: [&str; 6] =
 
 /// This package would make `cargo test` compile hyper and Tokio, so the `http-proxy` job runs its
 /// unit tests instead.
-const TESTED_BY_A_JOB: &str = "crates/gateway";
+const TESTED_BY_A_JOB: &str = "crates/teaching/gateway";
 
 /// Each test program belongs to `cargo test` or to a job, and each file of tests to a program.
 pub(super) fn all_are_run(tree: &Tree) -> Result<Vec<Complaint>> {

@@ -23,23 +23,23 @@ pub(super) const FILES: [&str; 4] = [PIECES, NODES, SCALING, STAMPS];
 /// The Cargo workspace that tools/site generates.
 const NODES_WORKSPACE: &str = "target/modules";
 /// The digests stand in for the simulator's sources, because they only change with its behaviour.
-const SIMULATOR: &str = "crates/sim/tests/golden_digests.txt";
+const SIMULATOR: &str = "crates/simulator/sim/tests/golden_digests.txt";
 const NODE_SOURCES: [&str; 11] = [
     SIMULATOR,
-    "crates/algorithms/src/",
-    "crates/bitcoin/src/",
-    "crates/computing/src/",
-    "crates/network/src/",
-    "crates/replicas/src/",
-    "crates/systems/src/",
-    "crates/runner/src/stage",
+    "crates/simulator/algorithms/src/",
+    "crates/topics/bitcoin/src/",
+    "crates/topics/computing/src/",
+    "crates/topics/network/src/",
+    "crates/topics/replicas/src/",
+    "crates/topics/systems/src/",
+    "crates/simulator/runner/src/stage",
     "crates/viewer/engine/buffer.rs",
     "crates/viewer/engine/lib.rs",
     "tools/site/",
 ];
 const SCALING_SOURCES: [&str; 4] = [
     SIMULATOR,
-    "crates/scaling/src/",
+    "crates/teaching/scaling/src/",
     "crates/viewer/engine/buffer.rs",
     "crates/viewer/engine/scaling.rs",
 ];
@@ -114,7 +114,7 @@ fn source_stamp(tree: &Tree, asset: &str) -> Result<String> {
         is_source && !file.ends_with(".md")
     };
     let is_script = |file: &str| {
-        starts_with_any(file, &["guide/src/figures/", "scenarios/"]) && file.ends_with(".txt")
+        starts_with_any(file, &["guide/src/figures/", "demos/scenarios/"]) && file.ends_with(".txt")
     };
     let is_source = |file: &&String| match asset {
         PIECES => is_node(file) || is_script(file) || *file == "crates/viewer/src/pieces.rs",
@@ -188,11 +188,11 @@ mod tests {
         };
         check("guide/src/raft.md", &[]);
         check("guide/src/figures/raft-game.txt", &[PIECES]);
-        check("crates/algorithms/src/unique_ids.rs", &[PIECES, NODES]);
+        check("crates/simulator/algorithms/src/unique_ids.rs", &[PIECES, NODES]);
         check("course/overload/solution.rs", &[PIECES, NODES]);
         check("course/overload/README.md", &[]);
         check("nodes/raft-basic/raft_basic.rs", &[PIECES, NODES]);
         check("nodes/raft-basic/variants/switchable-rules.patch", &[PIECES, NODES]);
-        check("crates/scaling/src/lib.rs", &[SCALING]);
+        check("crates/teaching/scaling/src/lib.rs", &[SCALING]);
     }
 }

@@ -28,8 +28,8 @@ crate-type = ['cdylib']
 
 [dependencies]
 serde_json = '*'
-splitbrain-core.path = '{root}/crates/core'
-splitbrain-scaling.path = '{root}/crates/scaling'
+splitbrain-core.path = '{root}/crates/base/core'
+splitbrain-scaling.path = '{root}/crates/teaching/scaling'
 
 [profile.release]
 opt-level = 2

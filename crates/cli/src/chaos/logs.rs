@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{Finding, Time};
-use splitbrain_judges::show::visible::shown;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_serve::chaos::Observed;
 

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use splitbrain_core::FaultKind;
 use splitbrain_course::commands as course;
-use splitbrain_interrupt::Interrupt;
 use splitbrain_serve::Protocol;
 use splitbrain_serve::chaos::{Program, Trouble};
+use splitbrain_term::Interrupt;
 
 use crate::options::chaos::{AnyServer, Chaos};
 use crate::processes;

@@ -3,16 +3,14 @@
 use std::path::Path;
 
 use anyhow::Result;
+use splitbrain_checkers::Judge;
+use splitbrain_checkers::consistency::Model;
 use splitbrain_core::account::Account;
 use splitbrain_core::evidence::Successes;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::{Described, End, History, SharedSort, Validity, Verdict};
-use splitbrain_judges::Judge;
-use splitbrain_judges::consistency::Model;
-use splitbrain_lab::{
-    CAUSES, Counts, Evidence, Keep, Latency, Metrics, Requests, Screen, Session, Step, runs,
-    write_err, write_out,
-};
+use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Requests, Screen, Step};
+use splitbrain_search::{Keep, Session, runs, write_err, write_out};
 use splitbrain_serve::chaos::{Observed, Tested};
 
 use super::logs;
@@ -69,7 +67,7 @@ pub(super) fn judge<W: Judge>(tested: Tested<W>, models: &[Model]) -> Result<Jud
     }
     let writes = succeeded().filter(|it| !W::is_query(&it.request)).count() as u64;
     let mut text = Vec::new();
-    splitbrain_judges::write(&history, &mut text)?;
+    splitbrain_checkers::write(&history, &mut text)?;
     Ok(Judged {
         symptom: verdict.findings.first().and_then(|it| Symptom::of(&history, &run.faults, it)),
         account: Account::default(),

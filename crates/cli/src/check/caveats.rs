@@ -1,10 +1,10 @@
 //! Adds to a verdict what the reader of the file had to assume. If that may be the cause of a
 //! finding, the verdict becomes unknown.
 
-use splitbrain_check::format::{Caveats, Disorder};
-use splitbrain_check::object::{Fact, Object, Question, doubt, mostly_phantoms};
-use splitbrain_check::{FileError, Record};
 use splitbrain_core::{End, Validity, Verdict, remark};
+use splitbrain_histories::format::{Caveats, Disorder};
+use splitbrain_histories::object::{Fact, Object, Question, doubt, mostly_phantoms};
+use splitbrain_histories::{FileError, Record};
 
 /// The assumptions, in sentences.
 pub(super) fn assumed(caveats: &Caveats) -> Vec<String> {

@@ -4,13 +4,13 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
-use splitbrain_check::Format;
-use splitbrain_check::format::{Caveats, write};
-use splitbrain_check::object::{Object, guess, losses};
-use splitbrain_check::show::visible::wrapped;
 use splitbrain_core::Validity;
-use splitbrain_lab::{runs, write_err};
+use splitbrain_histories::Format;
+use splitbrain_histories::format::{Caveats, write};
+use splitbrain_histories::object::{Object, guess, losses};
+use splitbrain_histories::show::visible::wrapped;
 use splitbrain_runner::columns::COLUMNS;
+use splitbrain_search::{runs, write_err};
 
 use super::caveats::{assumed, begins_empty, fields, out_of_order};
 use super::read::{Keep, Stopped, Whole, history_in, read};

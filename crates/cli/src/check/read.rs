@@ -10,15 +10,15 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use splitbrain_check::format::{
+use splitbrain_core::{OperationId, Verdict};
+use splitbrain_histories::format::{
     Caveats, EventOrder, Nemesis, Portion, Portions, ReadOptions, Step,
 };
-use splitbrain_check::object::{Fact, Object, Question, Stream, shown};
-use splitbrain_check::show::Shown;
-use splitbrain_check::show::visible::count;
-use splitbrain_check::{FileError, Format, Limits, Record, Records};
-use splitbrain_core::{OperationId, Verdict};
-use splitbrain_lab::write_err;
+use splitbrain_histories::object::{Fact, Object, Question, Stream, shown};
+use splitbrain_histories::show::Shown;
+use splitbrain_histories::show::visible::count;
+use splitbrain_histories::{FileError, Format, Limits, Record, Records};
+use splitbrain_search::write_err;
 
 use crate::options::check::Reading;
 
@@ -67,7 +67,7 @@ impl Held {
 
     pub(super) fn evidence_gap(&self) -> Option<String> {
         match self {
-            Self::Records(records) => splitbrain_check::object::evidence_gap(records),
+            Self::Records(records) => splitbrain_histories::object::evidence_gap(records),
             Self::Stream(stream, _) => stream.evidence_gap(),
         }
     }

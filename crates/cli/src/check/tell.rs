@@ -5,10 +5,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use serde_json::json;
-use splitbrain_check::show::visible::{plural, shown as shown_in, wrapped};
-use splitbrain_check::show::{Page, drawing, lines, page, title};
 use splitbrain_core::remark::{self, Kind};
 use splitbrain_core::{Finding, OperationId, SharedSort};
+use splitbrain_histories::show::visible::{plural, shown as shown_in, wrapped};
+use splitbrain_histories::show::{Page, drawing, lines, page, title};
 use splitbrain_runner::columns::COLUMNS;
 
 use super::Judged;

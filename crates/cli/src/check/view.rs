@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::Result;
-use splitbrain_check::format::Nemesis;
-use splitbrain_check::object::{Object, in_words};
-use splitbrain_check::record::Moment;
-use splitbrain_check::show::visible::shown;
-use splitbrain_check::{Record, Value};
 use splitbrain_core::{
     Described, End, Event, EventId, EventKind, Lane, LaneKind, NodeId, OperationId, SharedSort,
     Time, Trace, Verdict,
 };
-use splitbrain_formats::kept::Kept;
-use splitbrain_lab::trace_file::{About, Timing};
-use splitbrain_lab::{Evidence, StoryLine, write_out};
+use splitbrain_histories::format::Nemesis;
+use splitbrain_histories::object::{Object, in_words};
+use splitbrain_histories::record::Moment;
+use splitbrain_histories::show::visible::shown;
+use splitbrain_histories::{Record, Value};
+use splitbrain_report::trace_file::{About, Timing};
+use splitbrain_report::{Evidence, StoryLine};
+use splitbrain_run_files::kept::Kept;
+use splitbrain_search::write_out;
 
 use super::judged;
 use super::read::{Keep, history_in, read};
@@ -206,7 +207,7 @@ fn story(trace: &Trace, verdict: &Verdict) -> Vec<StoryLine> {
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_check::{Limits, Records};
+    use splitbrain_histories::{Limits, Records};
 
     use super::*;
 

@@ -1,4 +1,4 @@
-//! The stories that everyone should know: the scenarios in `scenarios/`, built into the program.
+//! The stories that everyone should know: the scenarios in `demos/scenarios/`, built into the program.
 
 use std::io::{self, IsTerminal, Write as _};
 use std::path::Path;
@@ -8,9 +8,10 @@ use anyhow::{Context, Result, anyhow, bail};
 use console::{Key, Term};
 use splitbrain_builder::current_name;
 use splitbrain_explore::Scenario;
-use splitbrain_lab::{Colour, Session, runs, write_err, write_out};
+use splitbrain_report::Colour;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::play::Told;
+use splitbrain_search::{Session, runs, write_err, write_out};
 
 use crate::lab::LAB;
 use crate::missing::linked;
@@ -51,13 +52,16 @@ const ORDER: [&str; 25] = [
 
 /// The text of the story with this name.
 pub(super) fn text(name: &str) -> Option<&'static str> {
-    splitbrain_sources::text(&format!("scenarios/{name}{EXTENSION}"))
+    splitbrain_sources::text(&format!("demos/scenarios/{name}{EXTENSION}"))
 }
 
 /// The names and titles of all stories.
 pub(super) fn titles() -> impl Iterator<Item = (&'static str, &'static str)> {
     let story = |(path, text): (&'static str, &'static str)| {
-        Some((path.strip_prefix("scenarios/")?.strip_suffix(EXTENSION)?, text.lines().next()?))
+        Some((
+            path.strip_prefix("demos/scenarios/")?.strip_suffix(EXTENSION)?,
+            text.lines().next()?,
+        ))
     };
     let mut all: Vec<_> = splitbrain_sources::files().filter_map(story).collect();
     all.sort_by_key(|(name, _)| ORDER.iter().position(|it| it == name).unwrap_or(usize::MAX));

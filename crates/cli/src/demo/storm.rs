@@ -7,11 +7,11 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::chart::Chart;
-use splitbrain_lab::{Session, write_out};
+use splitbrain_checkers::show::visible::wrapped;
+use splitbrain_report::chart::Chart;
 use splitbrain_runner::Program;
 use splitbrain_runner::columns::entry;
+use splitbrain_search::{Session, write_out};
 use splitbrain_viewer::pieces::Piece;
 
 use super::stories::turn_pages;

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use splitbrain_checkers::consistency::Model;
 use splitbrain_core::ms;
 use splitbrain_core::quantity::Span;
-use splitbrain_judges::consistency::Model;
 use splitbrain_runner::consistency_model;
 
 use super::numbers::{count, time, wait};

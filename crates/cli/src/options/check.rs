@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use splitbrain_formats::run_formats::{MARKDOWN, OF_HISTORIES, RunFormat, no_format};
-use splitbrain_judges::Budget;
+use splitbrain_checkers::Budget;
+use splitbrain_run_files::run_formats::{MARKDOWN, OF_HISTORIES, RunFormat, no_format};
 
 use super::numbers::{count, megabytes};
 use super::values::{Mapped, assumption};
@@ -130,7 +130,7 @@ fn format(name: &str) -> Result<To, String> {
 
 #[cfg(all(test, feature = "whole"))]
 mod tests {
-    use splitbrain_check::Format;
+    use splitbrain_histories::Format;
 
     use super::OF_HISTORIES;
 

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use splitbrain_checkers::consistency::Model;
 use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::workload::Topology;
 use splitbrain_core::{FaultKind, Ratio, us};
-use splitbrain_judges::consistency::Model;
 use splitbrain_runner::{consistency_model, nearest};
 
 use super::numbers::{count, time};

@@ -8,9 +8,9 @@ pub(crate) use typed::*;
 
 #[cfg(feature = "whole")]
 mod typed {
-    pub(crate) use splitbrain_check::format::Mapped;
-    use splitbrain_check::object::ASSUMPTIONS;
     pub(crate) use splitbrain_core::Injection;
+    pub(crate) use splitbrain_histories::format::Mapped;
+    use splitbrain_histories::object::ASSUMPTIONS;
     pub(crate) use splitbrain_maelstrom::host::Victims;
     pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
     use splitbrain_runner::nearest;

@@ -1,9 +1,9 @@
 //! A request to try on servers that take JSON: the command that `serve` suggests, and its work.
 
 use anyhow::Result;
-use splitbrain_judges::Judge;
-use splitbrain_lab::write_out;
+use splitbrain_checkers::Judge;
 use splitbrain_maelstrom::protocol::first_request;
+use splitbrain_search::write_out;
 
 use crate::options::serve::{PORT, Serve};
 use crate::workload::{Visit, visit};

@@ -4,10 +4,11 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow};
+use splitbrain_checkers::show::visible::{plural, wrapped};
 use splitbrain_core::Validity;
-use splitbrain_judges::show::visible::{plural, wrapped};
-use splitbrain_lab::{Evidence, Keep, Session, runs, transcript, write_out};
+use splitbrain_report::{Evidence, transcript};
 use splitbrain_runner::columns::COLUMNS;
+use splitbrain_search::{Keep, Session, runs, write_out};
 use splitbrain_serve::Replayed;
 
 /// Replays a recording. Shows at most `events` of its events, and whether the server did the same;

@@ -9,15 +9,15 @@
 //!             because one run proves nothing.
 
 use anyhow::{Result, anyhow};
+use splitbrain_checkers::Judge;
+use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_core::{FaultKind, Ratio};
 use splitbrain_course::folder::Folder;
-use splitbrain_judges::Judge;
-use splitbrain_judges::show::visible::wrapped;
-use splitbrain_lab::grade::{Examinee, Grader, Learner};
-use splitbrain_lab::{Control, Session, write_err, write_out};
 use splitbrain_machine::Simulated;
 use splitbrain_maelstrom::{HostError, Lockstep, TestRun};
 use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
+use splitbrain_search::grade::{Examinee, Grader, Learner};
+use splitbrain_search::{Control, Session, write_err, write_out};
 use splitbrain_sim::measures::{Measure, Reading};
 use splitbrain_sim::{Metrics, Processes};
 

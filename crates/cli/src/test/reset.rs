@@ -1,7 +1,7 @@
 //! Whether a program in lockstep supports `reset`, in words for its author.
 
-use splitbrain_judges::Judge;
-use splitbrain_judges::show::visible::wrapped;
+use splitbrain_checkers::Judge;
+use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_maelstrom::Lockstep;
 
 /// What the author of a program should know about its processes, as text below the verdict.

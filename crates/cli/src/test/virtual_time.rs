@@ -5,19 +5,19 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result, anyhow};
+use splitbrain_checkers::Judge;
+use splitbrain_checkers::show::visible::{shown, wrapped};
 use splitbrain_core::account::Account;
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{Finding, Fingerprint, Validity};
-use splitbrain_judges::Judge;
-use splitbrain_judges::show::visible::{shown, wrapped};
-use splitbrain_lab::{
-    Control, Measured, Plan, Session, SessionError, campaign_with_early_finding, write_err,
-    write_out,
-};
 use splitbrain_machine::{Notes, Simulated, Unavailable};
 use splitbrain_maelstrom::router::Witness;
 use splitbrain_maelstrom::{Interrupt, Lockstep};
 use splitbrain_runner::{Command, SHRINK_OF_PROCESSES, watched};
+use splitbrain_search::{
+    Control, Measured, Plan, Session, SessionError, campaign_with_early_finding, write_err,
+    write_out,
+};
 use splitbrain_sim::{Config, Links, Processes, Recipe, Subject, Variety};
 
 use super::{Test, reset, simulated};

@@ -102,7 +102,8 @@ fn syscall_log_shows_calls_but_no_payloads_and_does_not_change_the_run() {
 
 #[test]
 fn tcp_timeouts_fire_in_a_partition_but_not_while_the_peer_is_paused() {
-    let probes = concat!(env!("CARGO_MANIFEST_DIR"), "/../machine/tests/programs/probes.py");
+    let probes =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../services/machine/tests/programs/probes.py");
     let config = format!(
         "machines.n1 = {{ run = '/usr/bin/python3 -S {probes} server', port = 80 }}
          clients.n2 = {{ run = '/usr/bin/python3 -S {probes} timeouts', env.SERVER = '{{n1}}' }}
@@ -161,7 +162,8 @@ fn verdicts_name_files_that_power_cuts_cannot_affect() {
     let gap = "not tested app losing unsynced writes to state: power cuts only affect {data}";
     check(&here, "sim system.toml --faults power-cut --runs 2", 0, &[gap]);
 
-    let set = concat!(env!("CARGO_MANIFEST_DIR"), "/../machine/tests/programs/mapped_set.py");
+    let set =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../services/machine/tests/programs/mapped_set.py");
     write(&here, "node", &format!("#!/bin/sh\necho > state\nexec /usr/bin/python3 -S {set} flush"));
     std::fs::set_permissions(here.join("node"), PermissionsExt::from_mode(0o755)).unwrap();
     for words in [

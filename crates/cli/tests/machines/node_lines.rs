@@ -93,7 +93,10 @@ fn check_tags(here: &Path, command: &str) {
 #[test]
 fn drivers_get_their_lines() {
     let here = &project("node-drivers");
-    sh(here, &format!("cp -r {ROOT}/crates/stack-run/src/backend/hooks/node hook; {BUILD}"));
+    sh(
+        here,
+        &format!("cp -r {ROOT}/crates/services/stack-run/src/backend/hooks/node hook; {BUILD}"),
+    );
     check_tags(here, "node dist/app.js");
     // The build is outdated until the next command.
     sh(here, "sed -i '1i //' app.ts");

@@ -11,7 +11,7 @@ use super::stack::{ROOT, check};
 use super::{SPLITBRAIN, folder, told};
 
 const PYTHON: &str = "/usr/bin/python3 -B -S";
-const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../machine/tests/programs");
+const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../services/machine/tests/programs");
 
 /// Writes a `system.toml` with these machines. `target` has the arguments of `set_client.py`.
 fn system(name: &str, machines: &str, target: &str) -> PathBuf {

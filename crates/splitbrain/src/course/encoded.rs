@@ -4,9 +4,9 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use splitbrain_checkers::Judge;
 use splitbrain_core::{Node, Request, Response};
 use splitbrain_explore::Shareable;
-use splitbrain_judges::Judge;
 
 use crate::course::exercise::exercise_of;
 use crate::course::watchdog;

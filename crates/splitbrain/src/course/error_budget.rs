@@ -14,7 +14,7 @@ mod rules;
 use std::process::ExitCode;
 
 use splitbrain_core::Finding;
-use splitbrain_lab::task::{Draw, Task, Thousandths};
+use splitbrain_search::task::{Draw, Task, Thousandths};
 
 pub use month::Minute;
 use month::{DAY, Month};

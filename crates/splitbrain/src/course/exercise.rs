@@ -9,15 +9,16 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
+use splitbrain_checkers::Judge;
 use splitbrain_core::{Node, Request, Response};
 use splitbrain_explore::Shareable;
-use splitbrain_judges::Judge;
-use splitbrain_lab::grade::{
+use splitbrain_report::{Colour, Glyphs, Style};
+use splitbrain_runner::{Typed, cores};
+use splitbrain_search::grade::{
     self, Clusters, Exercise, Graded, Grader, Learner, Medal, PROGRESS, Prover, SHRINK, prover,
     what_if,
 };
-use splitbrain_lab::{Colour, Control, Glyphs, Style, runs, write_err, write_out};
-use splitbrain_runner::{Typed, cores};
+use splitbrain_search::{Control, runs, write_err, write_out};
 use splitbrain_sim::measures::Measure;
 use splitbrain_sim::{Recipe, Subject};
 
@@ -126,8 +127,8 @@ fn rerun(host: Host, files: &[String]) -> Result<u8, String> {
 }
 
 /// Tells `splitbrain` how far the grading is.
-pub(crate) fn progress(progress: splitbrain_lab::Progress) {
-    let splitbrain_lab::Progress { done, worlds, .. } = progress;
+pub(crate) fn progress(progress: splitbrain_search::Progress) {
+    let splitbrain_search::Progress { done, worlds, .. } = progress;
     let what = match (progress.shrinking, progress.exploring) {
         (true, _) => " shrinking",
         (_, true) => " exploring",

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use splitbrain_lab::task::{Task, test};
-use splitbrain_lab::write_out;
+use splitbrain_search::task::{Task, test};
+use splitbrain_search::write_out;
 
 use crate::course::exercise::{Wanted, exit, progress};
 

@@ -12,4 +12,4 @@ pub use splitbrain_core::consensus::Status;
 pub use splitbrain_core::workload::store::{
     Executed, Op, Request, Response, Store, Value, execute,
 };
-pub use splitbrain_runtime::store::host;
+pub use splitbrain_store_runtime::store::host;

@@ -12,8 +12,8 @@ use std::sync::{Arc, LazyLock, Mutex, Weak};
 use std::thread;
 
 use splitbrain_core::{Fingerprint, ms};
-use splitbrain_lab::grade::PROGRESS;
-use splitbrain_lab::write_out;
+use splitbrain_search::grade::PROGRESS;
+use splitbrain_search::write_out;
 use splitbrain_sim::{Failure, Pulse, Recipe};
 
 /// The variable that names the handlers which never return: `run:number run:number`.

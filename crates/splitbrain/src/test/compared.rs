@@ -5,9 +5,10 @@ use std::path::Path;
 use std::{fmt, fs};
 
 use splitbrain_core::Validity;
-use splitbrain_lab::comparison::{Baseline, Comparison, RUNS_MAX, TOLERANCE_PERCENT};
-use splitbrain_lab::{Plan, Style};
+use splitbrain_report::Style;
 use splitbrain_runner::read_baseline;
+use splitbrain_search::Plan;
+use splitbrain_search::comparison::{Baseline, Comparison, RUNS_MAX, TOLERANCE_PERCENT};
 use splitbrain_sim::{Subject, run_with_states};
 
 use crate::test::simulated::UNWATCHED;

@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
+use splitbrain_checkers::Judge;
 use splitbrain_core::NodeId;
 use splitbrain_core::opaque::OpaqueNode;
-use splitbrain_judges::Judge;
 use splitbrain_sim::{Added, Goal, View};
 
 use super::Test;

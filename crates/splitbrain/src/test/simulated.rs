@@ -5,7 +5,8 @@ use std::sync::atomic::AtomicBool;
 
 use splitbrain_core::remark::NOTE;
 use splitbrain_core::{Validity, Verdict};
-use splitbrain_lab::{Budget, Control, Coverage, Measured, Plan, Session, Style, write_err};
+use splitbrain_report::Style;
+use splitbrain_search::{Budget, Control, Coverage, Measured, Plan, Session, write_err};
 use splitbrain_sim::measures::{Amount, Measures, Reading, Tally};
 use splitbrain_sim::{Effort, Recipe, Subject};
 
@@ -130,10 +131,10 @@ mod tests {
         let simulated = calm(20_000, 2).nodes(1).run();
         let metrics = &simulated.measured.report().metrics;
         assert_eq!(metrics.operations + metrics.unsent(), 20_000);
-        let unsent = splitbrain_judges::show::visible::count(metrics.unsent());
+        let unsent = splitbrain_checkers::show::visible::count(metrics.unsent());
         let (screen, said) = (&simulated.screen, format!("{unsent} planned operations were never"));
         assert!(screen.contains(&said) && screen.contains("--rate"), "{screen}");
-        let verdict = splitbrain_lab::describe(simulated.measured.report());
+        let verdict = splitbrain_search::describe(simulated.measured.report());
         assert_eq!(verdict["operations_unsent"], metrics.unsent());
     }
 

@@ -1,6 +1,6 @@
 //! Keeps the names and addresses of moved pages working.
 
-use splitbrain_judges::show::place::escaped;
+use splitbrain_checkers::show::place::escaped;
 
 /// The table of moves, which the static site also uses.
 const TABLE: &str = include_str!("moved.txt");

@@ -7,7 +7,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use splitbrain_lab::trace_file::TraceFile;
+use splitbrain_report::trace_file::TraceFile;
 
 use super::*;
 
@@ -263,7 +263,7 @@ fn data_is_what_the_docs_say() {
     assert_eq!(data("runs/0007-primary-backup/events/9999")["error"], "no such event");
     assert_eq!(data("runs/0007-primary-backup/recipe")["error"], "this run has no recipe");
     assert_eq!(data("runs/0007-primary-backup/chart")["error"], "this run has no chart");
-    let chart = splitbrain_lab::chart::Chart::new(Duration::from_secs(1));
+    let chart = splitbrain_report::chart::Chart::new(Duration::from_secs(1));
     runs::write_chart(&folder, &chart).expect("it can be written");
     assert_eq!(data("runs/0007-primary-backup")["has_chart"], true);
     assert_eq!(body(&get(port, "/api/v1/runs/0007-primary-backup/chart")), chart.svg());

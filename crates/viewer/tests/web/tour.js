@@ -229,7 +229,7 @@ for (const start of [chromium, firefox]) describe(start.name, () => {
   it('shows where the manual is', async () => {
     await open('how-to-use.html');
     await press(page, MAIN, 'Findings');
-    await page.until(`${NOTE}.querySelector('a')?.href.endsWith('/crates/judges/src/explain/')`);
+    await page.until(`${NOTE}.querySelector('a')?.href.endsWith('/crates/checking/checkers/src/explain/')`);
   });
 
   it('explains itself when it is copied without its assets', async () => {

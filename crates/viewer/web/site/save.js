@@ -1,5 +1,5 @@
 /**
- * Saves a page as one file that needs nothing else. crates/sources/src/tour.rs does the same for
+ * Saves a page as one file that needs nothing else. crates/build/sources/src/tour.rs does the same for
  * the pages that the CLI writes.
  */
 import { asset, loadedAssets } from './assets.js';

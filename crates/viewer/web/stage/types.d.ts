@@ -48,7 +48,7 @@ interface Engine {
   shareablePage?: () => Promise<string>;
 }
 
-/** The header of a film: see crates/runner/src/stage.rs. */
+/** The header of a film: see crates/simulator/runner/src/stage.rs. */
 interface Header {
   end: number;
   /** Whether the run was only stopped at its end. */
@@ -92,7 +92,7 @@ interface Slider {
   unit: string;
 }
 
-/** What was measured in a run under load: see crates/runner/src/stage/measured.rs. */
+/** What was measured in a run under load: see crates/simulator/runner/src/stage/measured.rs. */
 interface Load {
   chart: LoadChart;
   /** The end of each row. */
@@ -291,7 +291,7 @@ interface Scenery {
   draw: (time: number, attention?: Attention) => Frame;
 }
 
-/** See crates/lab/src/chart.rs. Times are milliseconds, and values are thousandths. */
+/** See crates/simulator/search/src/chart.rs. Times are milliseconds, and values are thousandths. */
 interface LoadChart {
   step: number;
   panels: {

@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use splitbrain_check::{Limits, Record, Records, Value};
+use splitbrain_histories::{Limits, Record, Records, Value};
 use splitbrain_core::End;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 

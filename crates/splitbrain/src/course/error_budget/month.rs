@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use splitbrain_core::Rng;
-use splitbrain_lab::task::Draw;
+use splitbrain_search::task::Draw;
 
 pub(super) const HOUR: usize = 60;
 pub(super) const SIX_HOURS: usize = 6 * HOUR;

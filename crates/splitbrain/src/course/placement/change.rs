@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use splitbrain_core::Rng;
-use splitbrain_lab::task::Draw;
+use splitbrain_search::task::Draw;
 
 /// The number of keys with which costs are counted.
 pub(super) const MANY_KEYS: usize = 100_000;

@@ -1,7 +1,7 @@
 //! The rules for the owners of keys, and their costs.
 
 use splitbrain_core::Finding;
-use splitbrain_lab::task::Thousandths;
+use splitbrain_search::task::Thousandths;
 
 use super::change::{Change, MANY_KEYS, MEMBERS};
 

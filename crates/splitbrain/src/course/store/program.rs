@@ -5,9 +5,9 @@ use std::process::ExitCode;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use splitbrain_core::Node;
-use splitbrain_lab::task::Task;
-use splitbrain_lab::write_out;
 use splitbrain_runner::{Program, Typed};
+use splitbrain_search::task::Task;
+use splitbrain_search::write_out;
 use splitbrain_sim::{Hosted, Subject};
 
 use super::storage::{Storage, WriteAheadLog};
@@ -55,7 +55,7 @@ pub fn staged<N>(name: &str) -> Program
 where
     N: Node<Api = Store, Message: Serialize + DeserializeOwned>,
 {
-    let hosted = Hosted::<N>::new(name, judging()).observed_by(splitbrain_judges::raft::observer);
+    let hosted = Hosted::<N>::new(name, judging()).observed_by(splitbrain_checkers::raft::observer);
     Program { subject: Some(Box::new(hosted)), ..Program::new(Typed::alone(name)) }
 }
 
@@ -64,7 +64,7 @@ where
     N: Node<Api = Store, Message: Serialize + DeserializeOwned>,
 {
     let hosted = Hosted::<N>::new(name, judging()).encoded().shrunk_within(SHRINKING_EVENTS);
-    Box::new(hosted.observed_by(splitbrain_judges::raft::observer).with_pulse(watchdog::pulse))
+    Box::new(hosted.observed_by(splitbrain_checkers::raft::observer).with_pulse(watchdog::pulse))
 }
 
 /// Grades one of these steps, if the arguments ask for it. `main_of` reports bad arguments.

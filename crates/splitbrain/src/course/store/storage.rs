@@ -18,7 +18,7 @@ mod script;
 mod search;
 mod task;
 
-pub use splitbrain_runtime::store::storage::{Folder, WriteAheadLog, checksum};
+pub use splitbrain_store_runtime::store::storage::{Folder, WriteAheadLog, checksum};
 pub(super) use task::Storage;
 
 #[cfg(test)]

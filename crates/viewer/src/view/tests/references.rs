@@ -1,7 +1,7 @@
 //! Ids and lines of code lead to their pages, and the scripts have the looks of all other pictures.
 
-use splitbrain_judges::show::theme::{self, Look};
-use splitbrain_lab::trace_file::{self, About};
+use splitbrain_checkers::show::theme::{self, Look};
+use splitbrain_report::trace_file::{self, About};
 
 use super::*;
 
@@ -9,7 +9,7 @@ use super::*;
 fn every_finding_leads_to_its_section() {
     let (port, all) = (served(), crate::references::findings());
     let mut pages = std::collections::BTreeMap::new();
-    for id in splitbrain_judges::ids() {
+    for id in splitbrain_checkers::ids() {
         let (page, anchor) = all[id].split_once('#').expect("it has an anchor");
         let page = pages.entry(page).or_insert_with(|| get(port, page));
         assert!(values(page, "id").contains(&anchor), "{id}");
@@ -41,7 +41,7 @@ fn a_run_shows_the_code_of_its_node_and_no_other_file() {
         let (_, page) = code(program).into_iter().find(|(known, _)| known == name).expect(name);
         page.split_once("<pre>").expect("it has code").1.to_owned()
     };
-    let reference = lines("abd", "crates/algorithms/src/abd.rs");
+    let reference = lines("abd", "crates/simulator/algorithms/src/abd.rs");
     assert!(reference.contains("<span id=\"L20\">"));
     assert_ne!(lines("abd/no-write-back", "abd.rs"), reference, "the planted bug is in the code");
     assert_eq!(code("Cargo.toml"), []);

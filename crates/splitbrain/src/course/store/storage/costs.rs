@@ -1,6 +1,6 @@
 //! The bytes and the syncs of a life without a crash. Those of `open` are free.
 
-use splitbrain_lab::task::Thousandths;
+use splitbrain_search::task::Thousandths;
 
 use super::disk::Effect;
 use super::life::Life;

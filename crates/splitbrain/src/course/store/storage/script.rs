@@ -1,7 +1,7 @@
 //! The input of a storage step: the calls of a log before its first crash.
 
 use splitbrain_core::{Key, Rng};
-use splitbrain_lab::task::Draw;
+use splitbrain_search::task::Draw;
 
 const WORDS: [&str; 12] =
     ["ant", "bear", "camel", "dog", "eel", "falcon", "goat", "hen", "ibis", "jay", "koala", "lynx"];

@@ -1,7 +1,7 @@
 //! The three steps of storage as tasks.
 
 use splitbrain_core::Finding;
-use splitbrain_lab::task::{Draw, Task, Thousandths};
+use splitbrain_search::task::{Draw, Task, Thousandths};
 
 use super::WriteAheadLog;
 use super::costs::Costs;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use splitbrain_lab::task::test;
+use splitbrain_search::task::test;
 
 use super::crash::{Crash, all_cuts, all_damage};
 use super::disk::{Disk, Simulated};

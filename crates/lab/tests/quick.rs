@@ -1,4 +1,0 @@
-//! The tests of this package that `cargo test` runs, as one program.
-
-mod coverage;
-mod pictures;

@@ -1,0 +1,82 @@
+//! Parses the `[accepted]` table, which lists known findings.
+
+use splitbrain_runner::nearest;
+
+use super::fields::{Entry, Parsed};
+use super::model::{Accepted, System};
+use crate::recipe::fault::FindingKind;
+
+pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Accepted> {
+    let fields =
+        entry.table()?.only("an accepted finding", &["finding", "check", "at", "reason"])?;
+    let required = |key: &str, example: &str| {
+        let why = format!("{} needs a {key}, such as {key} = {example:?}", entry.key);
+        fields.read(key, Entry::text)?.ok_or_else(|| entry.error(why))
+    };
+    required("finding", "ONCE-DUPLICATE")?;
+    let reason = required("reason", "fixed in the next release")?.into();
+
+    let id = fields.read("finding", finding_id)?.unwrap_or_default().into();
+    let check = fields.read("check", |field| {
+        let (name, names) = (field.text()?, system.checks.iter().map(|it| &*it.name));
+        let known = names.clone().find(|it| *it == name);
+        known.map(String::from).ok_or_else(|| field.unknown("check", name, names))
+    })?;
+    let at = fields.read("at", |field| locations(system, field))?.unwrap_or_default();
+    Ok(Accepted { name: entry.key.into(), kind: FindingKind { id, check }, at, reason })
+}
+
+/// The ID as findings spell it. Some have lowercase letters, such as `G2-item`.
+fn finding_id(field: Entry<'_>) -> Parsed<&'static str> {
+    let typed = field.text()?.trim();
+    let known = splitbrain_histories::ids().find(|id| id.eq_ignore_ascii_case(typed));
+    known.ok_or_else(|| {
+        let hint = match nearest(typed, splitbrain_histories::ids()) {
+            Some(near) => format!("did you mean {near}?"),
+            None => "'splitbrain explain' lists all IDs".into(),
+        };
+        field.error(format!("unknown finding {typed:?}; {hint}"))
+    })
+}
+
+/// Only a run shows which calls exist, but the programs at their ends are known already.
+fn locations(system: &System, field: Entry<'_>) -> Parsed<Vec<String>> {
+    let mut locations = field.texts()?;
+    for location in &mut locations {
+        *location = location.replacen(" -> ", " → ", 1);
+
+        let link = location.split_once(": ").and_then(|(link, _)| link.split_once(" → "));
+        let mut names = link.into_iter().flat_map(<[&str; 2]>::from);
+        if let Some(name) = names.find(|name| system.target(name).is_none()) {
+            let programs = system.programs.iter().map(|program| program.name.as_str());
+            return Err(field.unknown("program", name, programs));
+        }
+    }
+    Ok(locations)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::config::parse;
+
+    fn accept(keys: &str) -> Result<String, String> {
+        let text =
+            format!("machines.app = 'x'\nclients.c = 'x'\naccepted.a = {{ reason = 'r', {keys} }}");
+        parse(&text).map(|system| system.accepted[0].kind.id.clone())
+    }
+
+    #[test]
+    fn an_id_must_exist_and_keeps_its_own_spelling() {
+        assert_eq!(accept("finding = 'race-data'").unwrap(), "RACE-DATA");
+        assert_eq!(accept("finding = 'G2-item'").unwrap(), "G2-item");
+        assert!(accept("finding = 'ONCE-LOTS'").unwrap_err().contains("did you mean ONCE-LOST?"));
+        assert!(accept("finding = 'xyz'").unwrap_err().contains("splitbrain explain"));
+    }
+
+    #[test]
+    fn a_call_must_be_between_programs_of_the_file() {
+        assert!(accept("finding = 'ONCE-LOST', at = 'c -> app: POST /pay'").is_ok());
+        let error = accept("finding = 'ONCE-LOST', at = 'c -> apq: POST /pay'").unwrap_err();
+        assert!(error.contains("did you mean app?"), "{error}");
+    }
+}

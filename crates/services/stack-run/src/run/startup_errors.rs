@@ -1,0 +1,150 @@
+//! Explains why a program failed to start, with advice for the most common errors.
+
+use splitbrain_histories::show::visible::shown;
+use splitbrain_stack_model::config::{Role, System};
+use splitbrain_stack_model::ids::HostId;
+use splitbrain_stack_model::time::{SECOND, duration};
+
+use super::last_calls::last_calls;
+use super::result::Halt;
+use super::world::World;
+use crate::check::cause;
+use crate::record::logs::error_in;
+
+/// The phrases that the output must contain, in lowercase, and the advice.
+const HINTS: &[(&[&str], &str)] = &[
+    (
+        &["sqlalchemy.dialects:postgres\n"],
+        "SQLAlchemy rejects postgres:// URLs. Write \"postgresql://{db.location}\" instead of \"{db}\".",
+    ),
+    (&["role \"", "\" does not exist"], "set `user` on the preset to create that role."),
+    (&["database \"", "\" does not exist"], DATABASE),
+    (&["unknown database '"], DATABASE),
+    (
+        &["access denied for user"],
+        "set `user` and `password` on the preset to the values that your program uses.",
+    ),
+    (&["ssl is not enabled on the server"], TLS),
+    (
+        &["refused", "127.0.0.1"],
+        "each server has its own address. Pass it to your program with a placeholder such as {db.host}. If localhost is hard-coded, add `publish = PORT` to the server and use sim.",
+    ),
+    (&["modulenotfounderror"], INSTALL),
+    (&["cannot find module"], INSTALL),
+    (&["cannot find package"], INSTALL),
+    (&["sh: ", " not found"], INSTALL),
+];
+
+const TLS: &str = "presets don't use TLS. Turn it off, for example with ?sslmode=disable.";
+const DATABASE: &str = "set `database` on the preset to create that database.";
+const INSTALL: &str = "install the project's dependencies and build it first. To use a virtual environment or node_modules/.bin, add it to `path`.";
+
+/// The error for a program that prevents the test from starting.
+pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt {
+    let (output, name) = (&world.output[host], world.system.name(host));
+    let last = output.last_lines(10);
+    let mut lines = vec![format!("{name} {what}")];
+    let earlier = error_in(&output.last_lines(usize::MAX)).filter(|it| !last.contains(&&**it));
+    lines.extend(earlier.map(|it| format!("It logged: {it}")));
+    lines.push(if last.is_empty() { "It printed nothing." } else { "Its last output:" }.into());
+    lines.extend(last.iter().map(|line| format!("  {line}")));
+    if !matches!(world.system.role(host), Role::Client | Role::Check) {
+        let calls = last_calls(world, host);
+        lines.extend((!calls.is_empty()).then(|| "Its last calls:".into()));
+        lines.extend(calls.iter().map(|line| format!("  {line}")));
+    }
+    lines.extend(cause::denied(world.system, &world.record, host).map(|it| format!("note: {it}")));
+    lines.extend(
+        world.warnings.values().filter(|it| !it.is_empty()).map(|it| format!("warning: {it}")),
+    );
+    let hint = match world.system.program(host).container {
+        Some(_) => container_hint(world, host),
+        None => find_hint(&output.last_lines(usize::MAX)).or_else(|| network_hint(world, host)),
+    };
+    lines.extend(hint.map(|it| format!("help: {it}")));
+    Halt::error(lines.join("\n  "))
+}
+
+/// A container may run all its migrations before it listens.
+pub(super) fn startup_timeout(system: &System) -> u64 {
+    if system.has_containers() { system.recovery.max(120 * SECOND) } else { system.recovery }
+}
+
+/// Says that a host is not ready, and why.
+pub(super) fn not_ready(world: &World<'_>, host: HostId) -> String {
+    let program = world.system.program(host);
+    let other = world.backend.other_port(host).filter(|_| world.hosts[host].boots == 1);
+    let health_error = world.backend.health_error(host);
+    let reason = match (&program.ready_log, &program.ready_run, other, program.port) {
+        _ if !world.hosts[host].is_running => "it keeps exiting".into(),
+        (Some(text), ..) => format!("it has not printed {text:?}"),
+        _ if health_error.is_some() => {
+            let output = health_error
+                .iter()
+                .flat_map(|output| output.lines())
+                .last()
+                .map(|line| format!(" with {:?}", shown(line, 200)));
+            format!("its health check keeps failing{}", output.unwrap_or_default())
+        }
+        (.., Some(port)) if program.container.is_some() && world.hosts[host].has_listened => {
+            format!("it only listens on 127.0.0.1:{port}, which other containers cannot reach")
+        }
+        (_, Some(_), ..) => "its `ready` command keeps failing".into(),
+        (.., Some(other), _) => format!(
+            "it is listening on port {other} instead of {}. Set `port = {other}` for {}",
+            program.default_port(),
+            program.name
+        ),
+        (.., Some(port)) => format!("it is not listening on port {port}"),
+        _ => format!(
+            "it is not listening on $PORT. If it uses another port, set `port` for {}",
+            program.name
+        ),
+    };
+    format!("is not ready after {}: {reason}", duration(startup_timeout(world.system)))
+}
+
+/// Attaches the programs' logs to an error.
+pub(super) fn with_logs(world: &World<'_>, halt: Halt) -> Halt {
+    let Halt::Error(mut message, _) = halt else { return halt };
+    world.record.secrets.hide(&mut message);
+    let mut logs = world.record.log_files(world.system);
+    if !world.settings.behavior.redacts_variables_at_once {
+        logs.values_mut().chain([&mut message]).for_each(|it| world.system.secrets.hide(it));
+    }
+    Halt::Error(message, logs)
+}
+
+fn container_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
+    let mentions =
+        |text: &str| world.output[host].last_lines(10).iter().any(|line| line.contains(text));
+    if world.system.role(host) != Role::Machine {
+        None
+    } else if mentions("as pid 1") {
+        Some("a container's program is never PID 1 here. Set `run` to the server's own command.")
+    } else if world.hosts[host].exit.as_ref().is_some_and(|exit| exit.is_success) {
+        Some(
+            "if this service is a task that should exit, set `once = true` for it under [machines].",
+        )
+    } else {
+        Some(
+            "to leave out a Compose service, set it to false under [machines]. To create its tables first, add a step under [setup].",
+        )
+    }
+}
+
+/// Advice for a program that does not print why its last connection failed.
+fn network_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
+    if world.calls.was_denied_tls(world.calls.opened_by(host).last()?.0) {
+        return Some(TLS);
+    }
+    let call = world.calls_of(host).next_back().filter(|it| !it.has_succeeded())?;
+    find_hint(&[call.result_text()]).filter(|_| world.system.program(call.to).preset.is_some())
+}
+
+fn find_hint(output: &[&str]) -> Option<&'static str> {
+    let lines = Vec::from_iter(output.iter().map(|it| it.to_lowercase() + "\n"));
+    let matches =
+        |phrases: &[&str]| lines.iter().any(|line| phrases.iter().all(|it| line.contains(it)));
+    HINTS.iter().find(|it| matches(it.0)).map(|it| it.1)
+}

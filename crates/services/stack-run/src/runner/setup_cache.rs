@@ -1,0 +1,178 @@
+//! Keeps the result of a simulated setup between commands.
+//!
+//! Setup is deterministic, so its result is valid for as long as its inputs stay the same. These
+//! are the `settings` that splitbrain passes to its programs, and the `files` that they were seen
+//! to use. The setup steps and the warm-up have separate entries, so that editing a service or a
+//! client does not repeat the migrations.
+
+mod bytecode;
+pub(super) mod files;
+pub(super) mod settings;
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, IsTerminal};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use splitbrain_core::Fingerprint;
+use splitbrain_histories::show::visible::shown;
+use splitbrain_machine::inputs::FileInput;
+use splitbrain_machine::{SYSCALL_LOG, folders, wire};
+use splitbrain_stack_model::config::{Installed, System};
+use splitbrain_stack_model::recipe::fault::Recipe;
+
+use crate::backend::{DiskCache, Disks, Observations, own_version};
+use crate::output::write_err;
+use crate::run::SetupResult;
+use settings::Settings;
+pub(crate) use settings::Stage;
+
+/// The file that holds an entry's [`Receipt`], next to the directories that the stage produced.
+const RECEIPT: &str = "receipt";
+const MESSAGE_COLUMNS_MAX: usize = 300;
+
+/// The cache entry for one stage of a system's setup.
+pub(crate) struct SetupCache<'a> {
+    system: &'a System,
+    stage: Stage,
+    storage: DiskCache,
+    key: u64,
+    settings: Settings,
+    /// The files that splitbrain itself copies to the machines, as they were before the stage.
+    copied: Vec<FileInput>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Receipt {
+    settings: Settings,
+    inputs: BTreeSet<FileInput>,
+    /// The files of Python bytecode that have the modification time of their source.
+    bytecode: Vec<PathBuf>,
+    result: SetupResult,
+}
+
+/// What a stage's result depends on.
+pub(crate) struct StageInputs {
+    pub(crate) hash: u64,
+    pub(crate) files: BTreeSet<FileInput>,
+}
+
+impl<'a> SetupCache<'a> {
+    /// Returns `None` if caching is turned off.
+    pub(crate) fn open(system: &'a System, installed: &Installed, stage: Stage) -> Option<Self> {
+        // A user who asks for the system calls wants those of the setup too.
+        let logs_calls = std::env::var_os(SYSCALL_LOG).is_some_and(|it| !it.is_empty());
+        let storage = DiskCache::of_setups().filter(|_| !logs_calls)?;
+        // `replay --debug` sets this variable, and must not evict the usual entry.
+        let debugs =
+            system.programs.iter().any(|it| it.context.variables.contains_key("PYTHONBREAKPOINT"));
+        let project = (&system.directory, system.file.file_name(), debugs);
+        let build = own_version()?;
+        let versions = (system.revision, system.replayed_version.unwrap_or(Recipe::VERSION));
+        let key = Fingerprint::of(&(project, build, versions, std::mem::discriminant(&stage))).0;
+        let programs = stage.programs(system, installed);
+        let settings = Settings::new(system, installed, stage, &programs);
+        let copied =
+            programs.iter().flat_map(|id| files::copied_for(&system.programs[*id])).collect();
+        Some(Self { system, stage, storage, key, settings, copied })
+    }
+
+    /// Fills `disks` if the entry is still valid. Returns its result and its inputs.
+    pub(crate) fn restore(&self, disks: &Disks) -> io::Result<Option<(SetupResult, StageInputs)>> {
+        if !self.storage.contains(self.key) {
+            return Ok(None);
+        }
+        let staging = private_directory(disks)?.join("entry");
+        let mut receipt = match self.load(&staging) {
+            Ok(receipt) => receipt,
+            Err(reason) => {
+                self.explain(&format!("Running the setup again because {reason}."));
+                _ = fs::remove_dir_all(staging);
+                return Ok(None);
+            }
+        };
+        for name in subdirectories(&staging)? {
+            _ = fs::remove_dir_all(disks.directory.join(&name));
+            fs::rename(staging.join(&name), disks.directory.join(name))?;
+        }
+        bytecode::refresh(&disks.bytecode(), &receipt.bytecode)?;
+        receipt.result.redact(&self.system.secrets);
+        Ok(Some((std::mem::take(&mut receipt.result), receipt.into_inputs())))
+    }
+
+    /// Keeps the result of a stage that has just run. Returns its inputs, unless
+    /// restoring the result would not be the same as running the stage.
+    pub(crate) fn store(
+        mut self,
+        disks: &Disks,
+        observations: Observations,
+        result: &SetupResult,
+    ) -> Option<StageInputs> {
+        let mut inputs = observations.host_files(disks)?;
+        inputs.extend(self.copied.drain(..));
+        if let Some(reason) = files::obstacle(self.system, &inputs) {
+            self.explain(&format!("The setup was not cached because {reason}."));
+            self.storage.remove(self.key);
+            return None;
+        }
+        let settings = self.settings.used_with(&inputs);
+        let bytecode = bytecode::current_files(&disks.bytecode());
+        let receipt = Receipt { settings, inputs, bytecode, result: result.clone() };
+        // The cache only saves time, so a failure to write it must not fail the test.
+        if receipt.inputs.is_empty() {
+            self.storage.remove(self.key);
+        } else if let Err(why) = self.save(disks, &receipt) {
+            self.explain(&format!("The setup was not cached: {why}."));
+        }
+        Some(receipt.into_inputs())
+    }
+
+    /// Copies the entry to a new directory. The error says why it cannot be used.
+    fn load(&self, target: &Path) -> Result<Receipt, String> {
+        let read = || wire::read::<Receipt>(&mut File::open(target.join(RECEIPT))?);
+        let receipt = self.storage.restore(self.key, target).then(read).and_then(Result::ok);
+        let receipt = receipt.ok_or("its cache entry is damaged")?;
+        let change = self.settings.used_with(&receipt.inputs).change_since(&receipt.settings);
+        change.or_else(|| files::change(self.system, &receipt.inputs)).map_or(Ok(receipt), Err)
+    }
+
+    fn save(&self, disks: &Disks, receipt: &Receipt) -> io::Result<()> {
+        let staging = private_directory(disks)?;
+        let results = match self.stage {
+            Stage::Steps | Stage::Whole => disks.results(self.system),
+            Stage::WarmUp { .. } => vec![disks.bytecode()],
+        };
+        for directory in results.iter().filter(|it| it.exists()) {
+            folders::link(directory, &staging.join(directory.file_name().unwrap_or_default()))?;
+        }
+        wire::write(&mut File::create(staging.join(RECEIPT))?, receipt)?;
+        self.storage.store(self.key, &staging)
+    }
+
+    /// The warm-up is short, and repeats after most edits, so it is not worth a message.
+    fn explain(&self, message: &str) {
+        if !matches!(self.stage, Stage::WarmUp { .. }) {
+            let clear_status = if io::stderr().is_terminal() { "\r\x1b[K" } else { "" };
+            _ = write_err(&format!("{clear_status}{}\n", shown(message, MESSAGE_COLUMNS_MAX)));
+        }
+    }
+}
+
+impl Receipt {
+    fn into_inputs(self) -> StageInputs {
+        let hash = Fingerprint::of(&(&self.settings, &self.inputs)).0;
+        StageInputs { hash, files: self.inputs }
+    }
+}
+
+fn private_directory(disks: &Disks) -> io::Result<PathBuf> {
+    let directory = disks.snapshot();
+    fs::DirBuilder::new().mode(0o700).create(&directory).map(|()| directory)
+}
+
+fn subdirectories(entry: &Path) -> io::Result<Vec<PathBuf>> {
+    let children = fs::read_dir(entry)?.collect::<io::Result<Vec<_>>>()?;
+    Ok(children.iter().filter(|it| it.path().is_dir()).map(|it| it.file_name().into()).collect())
+}

@@ -1,0 +1,135 @@
+//! The result of one cycle, as a file. It may come from another machine, so it is validated.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Read;
+use std::ops::Range;
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use splitbrain_histories::show::visible::shown;
+use splitbrain_runner::campaign::parse_result;
+use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
+
+use super::identity::{Identity, hash};
+use super::request::whole_cycles;
+use crate::search::CYCLE_LENGTH;
+
+const FORMAT: &str = "splitbrain-system-campaign";
+const VERSION: u32 = 1;
+const DAMAGED: &str = "the file is damaged";
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct CycleResult {
+    pub(super) identity: Identity,
+    pub(super) seeds: Range<u64>,
+    /// The seeds of the whole campaign, which reveal missing results.
+    pub(super) wanted: Range<u64>,
+    pub(super) runs: u32,
+    pub(super) findings: Vec<Finding>,
+    /// Whether each fault point was covered, by the hash of its description.
+    pub(super) fault_points: BTreeMap<String, bool>,
+    pub(super) undecided: Vec<String>,
+    pub(super) warnings: Vec<String>,
+    pub(super) not_tested: Vec<String>,
+    /// The shards of the race trials that it was responsible for, whether or not they had pairs.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) race_shards: BTreeSet<usize>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Finding {
+    pub(super) kind: FindingKind,
+    pub(super) at: Option<String>,
+    pub(super) faults: BTreeSet<String>,
+    pub(super) seed: u64,
+    pub(super) message: String,
+    pub(super) outcome: Outcome,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Outcome {
+    /// The name of its entry in `[accepted]`.
+    Accepted(String),
+    Failed {
+        report: Vec<String>,
+        recipe: Box<Recipe>,
+    },
+}
+
+impl Finding {
+    pub(super) const fn accepted(&self) -> Option<&String> {
+        match &self.outcome {
+            Outcome::Accepted(name) => Some(name),
+            Outcome::Failed { .. } => None,
+        }
+    }
+}
+
+impl CycleResult {
+    pub(super) fn checksum(&self) -> Result<String> {
+        Ok(checksum(serde_json::to_value(self)?))
+    }
+
+    pub(super) fn text(&self) -> Result<String> {
+        let sum = self.checksum()?;
+        let file =
+            json!({ "format": FORMAT, "version": VERSION, "checksum": sum, "content": self });
+        Ok(format!("{file}\n"))
+    }
+
+    fn validate(&self) -> Result<()> {
+        let Self { identity, seeds, wanted, .. } = self;
+        identity.validate()?;
+        ensure!(
+            whole_cycles(wanted).is_ok_and(|it| it == *wanted)
+                && wanted.contains(&seeds.start)
+                && seeds.start.is_multiple_of(CYCLE_LENGTH)
+                && seeds.end == seeds.start + CYCLE_LENGTH,
+            "its seeds are not a cycle of the campaign"
+        );
+        for finding in &self.findings {
+            ensure!(
+                (finding.seed == 0 || seeds.contains(&finding.seed))
+                    && finding.accepted().is_none_or(|it| identity.accepted.contains_key(it)),
+                "one of its findings does not belong to this cycle"
+            );
+        }
+        Ok(())
+    }
+}
+
+/// The entry point for fuzzing.
+pub fn is_valid_result(bytes: &[u8]) -> bool {
+    parse(bytes).is_ok()
+}
+
+/// Reads a result, which must have the `expected` identity if there is one.
+pub(super) fn read(path: &Path, expected: Option<&Identity>) -> Result<CycleResult> {
+    let read = || {
+        ensure!(path.is_file(), "not a regular file");
+        let result = parse(File::open(path)?)?;
+        let name = result.identity.file_name(&result.seeds);
+        ensure!(path.ends_with(&name), "the file was renamed; its name should be {name}");
+        expected.map_or(Ok(()), |it| it.check_same(&result.identity))?;
+        Ok(result)
+    };
+    read().map_err(|why| anyhow!(shown(&format!("{}: {why:#}", path.display()), 500)))
+}
+
+fn parse(file: impl Read) -> Result<CycleResult> {
+    let file: Value = parse_result(file, FORMAT, VERSION)?;
+    let result = CycleResult::deserialize(&file["content"]).context(DAMAGED)?;
+    result.validate().context(DAMAGED)?;
+    let sum = checksum(file["content"].clone());
+    ensure!(file["checksum"] == sum, "{DAMAGED}: its checksum is wrong");
+    Ok(result)
+}
+
+fn checksum(mut content: Value) -> String {
+    content.sort_all_objects();
+    hash(&content.to_string())
+}

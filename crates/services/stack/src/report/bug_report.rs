@@ -1,0 +1,364 @@
+//! A failing run as a Markdown bug report, for a maintainer who doesn't have splitbrain.
+//!
+//! The report is written when the run is saved, because the installed versions may change later.
+//! Text from the user's programs and files appears only in code blocks, code spans and escaped
+//! diagram labels, so it cannot add links, images or mentions to an issue.
+
+mod diagram;
+mod markdown;
+mod versions;
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use serde_json::Value;
+use splitbrain_core::SharedSort;
+use splitbrain_histories::show::visible::{shown, wrapped};
+use splitbrain_runner::read_text;
+use splitbrain_stack_model::config::{Check, Rule, System};
+use splitbrain_stack_model::ids::CallId;
+use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::pair::PairKind;
+use splitbrain_stack_model::text::secrets::Secrets;
+use splitbrain_stack_run::check::Failure;
+use splitbrain_stack_run::check::race::Contrast;
+use splitbrain_stack_run::run::RunResult;
+
+use super::code::Code;
+use super::layout::lines;
+use super::operations;
+use super::rows::{Formatter, Item, Row, RowKind};
+use super::timeline::timeline;
+use super::verdict::Verdict;
+use markdown::{block, details, span};
+use versions::Versions;
+
+pub(super) const FILE: &str = "bug-report.md";
+/// Keeps a report well below the size limit of a GitHub issue.
+pub(super) const LOG_ROWS: usize = 150;
+
+const ROWS: usize = 24;
+const CODE_LINES: u32 = 13;
+const COLUMNS: usize = 120;
+const RECIPE_LANGUAGE: &str = "json splitbrain-recipe";
+
+struct Report<'a> {
+    system: &'a System,
+    result: &'a RunResult,
+    failure: &'a Failure,
+    rows: Vec<Row>,
+    /// The text of `system.toml`.
+    config: String,
+}
+
+/// Returns `None` unless the run failed. A run in real time has no `recipe`. `listing` holds
+/// the first [`LOG_ROWS`] events.
+pub(super) fn render(
+    verdict: &Verdict<'_>,
+    recipe: Option<&Recipe>,
+    listing: &str,
+) -> Option<String> {
+    let (system, (result, failure)) = (verdict.system, verdict.failure()?);
+    let rows = key_events(&Formatter::new(system, result), failure);
+    let config = read_text(&system.file).unwrap_or_default();
+    let mut report = Report { system, result, failure, rows: Vec::new(), config };
+    for mut row in rows {
+        (row.text, row.response) = (report.redact(&row.text), report.redact(&row.response));
+        report.rows.push(row);
+    }
+    let sections = [
+        ("Summary", report.summary(verdict) + &report.context()),
+        ("Expected behaviour", report.expected()),
+        (
+            "Timeline",
+            report.timeline() + &details("Event log", &block("text", &report.redact(listing))),
+        ),
+        ("Code", report.code()),
+        ("Versions", system.versions.get_or_init(|| Versions::find(system).markdown()).clone()),
+        (
+            "How to reproduce",
+            report.steps() + &recipe.map_or_else(String::new, |it| report.replay(it)),
+        ),
+    ];
+    let mut text = String::new();
+    for (heading, body) in sections.iter().filter(|(_, body)| !body.is_empty()) {
+        _ = write!(text, "## {heading}\n\n{body}");
+    }
+    text.pop();
+    Some(text)
+}
+
+/// The usual timeline, plus the first request that failed. In a library, the cause is often the
+/// cleanup after that request, even if the finding is about a later one.
+fn key_events(formatter: &Formatter<'_>, failure: &Failure) -> Vec<Row> {
+    const FAILED_CALLS_MAX: usize = 4;
+    let (mut rows, calls) = (timeline(formatter, failure, ROWS), &formatter.result.record.calls);
+    // Requests are expected to fail while a cluster has an outage.
+    if formatter.cluster.as_ref().is_some_and(|it| it.incident.outage.is_some()) {
+        return rows;
+    }
+    let listed = formatter.entries.keys().copied();
+    let mut requests = listed.clone().filter(|it| calls[*it].is_client_request(formatter.system));
+    let Some(failed) = requests.find(|it| calls[*it].ended.is_some() && !calls[*it].is_served())
+    else {
+        return rows;
+    };
+    let is_shown =
+        |call: &CallId| rows.iter().any(|row| formatter.entries[call].contains(&Some(row.entry)));
+    let related =
+        listed.filter(|it| (*it == failed || calls[*it].parent == Some(failed)) && !is_shown(it));
+    let extra = formatter.rows(related.take(FAILED_CALLS_MAX).map(Item::Call));
+    rows.extend(extra);
+    rows.shared_sort_by_key(|row| row.entry);
+    rows
+}
+
+/// A recipe's JSON, without secrets or the path to the project.
+pub(crate) fn portable_recipe(recipe: &Recipe, secrets: &Secrets) -> Value {
+    let file = recipe.file.file_name().unwrap_or_default().into();
+    let mut json = serde_json::to_value(Recipe { file, ..recipe.clone() }).unwrap_or_default();
+    redact_strings(secrets, &mut json);
+    json
+}
+
+fn redact_strings(secrets: &Secrets, json: &mut Value) {
+    match json {
+        Value::String(text) if text != Recipe::FORMAT => secrets.hide(text),
+        Value::Array(items) => items.iter_mut().for_each(|it| redact_strings(secrets, it)),
+        Value::Object(fields) => {
+            for (mut key, mut value) in std::mem::take(fields) {
+                // Keys with spaces are the names of calls. The others are our field names.
+                if key.contains(' ') {
+                    secrets.hide(&mut key);
+                }
+                redact_strings(secrets, &mut value);
+                fields.insert(key, value);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The JSON of the recipe in a report.
+pub(crate) fn embedded_recipe(report: &str) -> Option<&str> {
+    let (_, rest) = report.rsplit_once(&format!("```{RECIPE_LANGUAGE}"))?;
+    rest.lines().nth(1)
+}
+
+impl Report<'_> {
+    fn summary(&self, verdict: &Verdict<'_>) -> String {
+        let Failure { finding, notes, .. } = self.failure;
+        let message = format!("{}: {}", finding.id, finding.sentence);
+        let paragraphs = [message].into_iter().chain(notes.iter().map(|it| format!("note: {it}")));
+        let lines = Vec::from_iter(paragraphs.flat_map(|it| wrapped(&self.redact(&it), 100, 12)));
+        let environment = match verdict.is_real {
+            true => "in real time, connected through a proxy",
+            false => "with a simulated clock, network and disk",
+        };
+        let repeat = if verdict.differs { " A second run behaved differently." } else { "" };
+        format!(
+            "A fault-injection test failed:\n\n{}The test tool, splitbrain {}, ran the unmodified \
+             programs {environment}.{repeat} It generated this report, and replaced the secrets that it \
+             recognized with `***`.\n\n",
+            block("text", &lines.join("\n")),
+            env!("CARGO_PKG_VERSION"),
+        )
+    }
+
+    fn context(&self) -> String {
+        let formatter = Formatter::new(self.system, self.result);
+        let drawing = formatter.cluster.as_ref().map(|it| it.drawing(COLUMNS)).unwrap_or_default();
+        let parts = [
+            (
+                "These are the transactions",
+                operations::legend(&formatter, self.failure, 4 * COLUMNS),
+            ),
+            ("The network was partitioned, with traffic blocked at `✗`", drawing),
+        ];
+        let mut text = String::new();
+        for (lead, lines) in parts.iter().filter(|it| !it.1.is_empty()) {
+            _ = write!(text, "{lead}:\n\n{}", block("text", &self.redact(&lines.join("\n"))));
+        }
+        text
+    }
+
+    fn trial_kind(&self) -> Option<&PairKind> {
+        self.result.recipe.races.suspect().map(|suspect| &suspect.pair.kind)
+    }
+
+    fn expected(&self) -> String {
+        if let Some(race) = self.failure.race.as_ref().filter(|_| self.failure.check.is_none()) {
+            let lines = race.differences.iter().flat_map(Contrast::lines);
+            let lines = Vec::from_iter(
+                lines.map(|(label, text)| format!("{label:<12}{}", shown(&text, 400))),
+            );
+            return format!(
+                "The result should be the same as {}. The likely pattern is {}. To fix it, {}.\n\n{}",
+                match self.trial_kind() {
+                    Some(PairKind::Retry) => "without the failure",
+                    Some(PairKind::Days(_)) => "on any other day, with one instance",
+                    _ => "when the requests run one after the other",
+                },
+                race.pattern.name,
+                race.pattern.fix,
+                if lines.is_empty() {
+                    String::new()
+                } else {
+                    block("text", &self.redact(&lines.join("\n")))
+                },
+            );
+        }
+        let Some(Check { name, rule, source, is_query, .. }) =
+            self.failure.check.map(|it| &self.system.checks[it])
+        else {
+            return match self.failure.is_about_deploy() {
+                true => "The deploy should finish without failing or blocking requests.\n\n",
+                false => "The programs should keep running, and work again once the faults have ended.\n\n",
+            }
+            .into();
+        };
+        let (kind, name) = (if *is_query { "query" } else { "command" }, span(name));
+        let source = block(if *is_query { "sql" } else { "sh" }, &self.redact(source));
+        match rule {
+            Rule::Passes => {
+                let result = if *is_query { "return no rows" } else { "succeed" };
+                format!("The check {name} expects this {kind} to {result}:\n\n{source}")
+            }
+            Rule::Once { function, may_repeat, .. } => format!(
+                "The check {name} expects every acknowledged {} to take effect {} once. This {kind} \
+                 lists the ones that took effect:\n\n{source}",
+                span(function),
+                if *may_repeat { "at least" } else { "exactly" },
+            ),
+            Rule::FollowedBy(expected) => format!(
+                "The check {name} expects {} to get a {} for every new value from this {kind}:\n\n{source}",
+                span(&self.system.programs[expected.server].name),
+                span(&self.redact(&expected.call)),
+            ),
+            Rule::Model(model) => {
+                let levels = Vec::from_iter(model.consistency.iter().map(|it| span(it))).join(", ");
+                let levels = if levels.is_empty() { levels } else { format!(" ({levels})") };
+                format!(
+                    "The check {name} expects clients to get only responses that a correct {} could \
+                     have given{levels}.\n\n",
+                    span(model.object.name),
+                )
+            }
+        }
+    }
+
+    fn timeline(&self) -> String {
+        if self.rows.is_empty() {
+            return String::new();
+        }
+        let lines = Vec::from_iter(lines(&self.rows, COLUMNS).into_iter().map(|it| it.1));
+        format!(
+            "These are the most relevant events. `→` is a request, `←` or `⇒` is its response, and `✗` \
+             marks a fault, exit or recovery.\n\n{}{}",
+            block("text", &lines.join("\n")),
+            block("mermaid", &diagram::mermaid(self.system, &self.result.record, &self.rows)),
+        )
+    }
+
+    fn code(&self) -> String {
+        let formatter = Formatter::new(self.system, self.result);
+        let lines = Code::new(&formatter, self.failure).lines(CODE_LINES, COLUMNS);
+        if lines.is_empty() {
+            String::new()
+        } else {
+            block("text", &self.redact(&lines.join("\n")))
+        }
+    }
+
+    fn steps(&self) -> String {
+        let mut text = format!(
+            "Start the servers and clients listed in the test's configuration. A server's name in \
+             braces stands for its address.\n\n{}",
+            block("toml", &self.redact(&self.config)),
+        );
+        if self.failure.race.is_some() {
+            text += match self.trial_kind() {
+                Some(PairKind::Retry) => {
+                    "Then make the call in the timeline fail once, and retry the request if it gets an error."
+                }
+                Some(PairKind::Burst) => {
+                    "Then send that many requests at once, from different users."
+                }
+                Some(PairKind::Days(_)) => {
+                    "Then set the clock to the day before that date, and let the job run twice."
+                }
+                _ => {
+                    "Then make A and B run in the order of the timeline, for example with a breakpoint or a short sleep."
+                }
+            };
+        } else if self.result.fired.is_empty() {
+            text += "No network fault or crash is needed.";
+        } else {
+            text += "Then cause these events at the points shown in the timeline:\n\n";
+            let is_step = |it: &&Row| matches!(it.kind, RowKind::Fault | RowKind::Deploy);
+            for row in self.rows.iter().filter(is_step) {
+                _ = writeln!(text, "1. {}", span(&row.words(&[], 2 * COLUMNS)));
+            }
+            text +=
+                "\nA TCP proxy can delay or drop traffic, and `kill` can stop or pause a process.";
+        }
+        if self.result.recipe.stalls {
+            text +=
+                " The test also paused threads briefly at random, which makes races more likely.";
+        }
+        text + "\n\n"
+    }
+
+    fn replay(&self, recipe: &Recipe) -> String {
+        let file = recipe.file.file_name().unwrap_or_default();
+        let json = portable_recipe(recipe, &self.result.record.secrets);
+        format!(
+            "To replay the run with splitbrain instead, save this report next to {} and the test's \
+             programs, and run `splitbrain replay {FILE}` there.\n\n{}",
+            span(&file.to_string_lossy()),
+            details("Replay data", &block(RECIPE_LANGUAGE, &json.to_string())),
+        )
+    }
+
+    /// Removes secrets, and paths that would reveal the user's name.
+    fn redact(&self, text: &str) -> String {
+        let mut text = text.to_owned();
+        self.result.record.secrets.hide(&mut text);
+        let home = std::env::home_dir().unwrap_or_default();
+        for (path, short) in [(&self.system.directory, "./"), (&home, "~/")] {
+            // A short path such as /app could just as well be part of a URL.
+            if path.parent().and_then(Path::parent).is_some() {
+                text = text.replace(&format!("{}/", path.display()), short);
+            }
+        }
+        text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{WALLET, execute, recipe, wallet};
+    use splitbrain_stack_model::config::parse;
+    use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Trigger};
+    use splitbrain_stack_run::backend::scripted::{Input, Script};
+
+    use super::*;
+
+    #[test]
+    fn the_steps_to_reproduce_include_the_deploy() {
+        let system = &parse(&format!("{WALLET}deploy.v2.migrate = 'x'")).unwrap();
+        let mut wallet = wallet(true);
+        let script: Script = Box::new(move |io, name, input| match (name, input) {
+            ("migrate-v2", Input::Start) => io.exit(3),
+            (_, input) => wallet(io, name, input),
+        });
+        let deploy = Fault::new(FaultKind::Deploy, Trigger::AtMs(300), FaultTarget::Deploy);
+        let result = &execute(system, script, &recipe(vec![deploy])).ok().unwrap();
+        let failure = result.failure.as_ref().unwrap();
+        let rows = key_events(&Formatter::new(system, result), failure);
+        let migration = rows.iter().find(|it| it.kind == RowKind::Deploy).unwrap().text.clone();
+        let config = String::new();
+        let steps = Report { system, result, failure, rows, config }.steps();
+        assert!(steps.contains(&format!("1. `{migration}`")), "{steps}");
+    }
+}

@@ -1,0 +1,3 @@
+//! The tests of this package that `cargo test` runs, as one program.
+
+mod pictures;

@@ -1,0 +1,82 @@
+//! Reads the files that people hand to a command.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+use splitbrain_search::comparison::Baseline;
+use splitbrain_sim::Recipe;
+
+use crate::error::{Context, Result, bail};
+
+/// The recipe in a file.
+///
+/// # Errors
+/// When the file cannot be read, or is no recipe.
+pub fn read_recipe(file: &Path) -> Result<Recipe> {
+    let text = read_text(file)?;
+    match Recipe::from_json(&text) {
+        Err(_) if is_history(&text) => Err(HISTORY).context(file.display()),
+        read => read.context(file.display()),
+    }
+}
+
+/// The baseline in a file; `-` is the standard input.
+///
+/// # Errors
+/// When the file cannot be read, or is no baseline.
+pub fn read_baseline(file: &Path) -> Result<Baseline> {
+    let text = match file.to_str() {
+        Some("-") => std::io::read_to_string(std::io::stdin().take(Recipe::BYTES_MAX + 1))?,
+        _ => read_text(file)?,
+    };
+    if text.len() as u64 > Recipe::BYTES_MAX {
+        bail!("{}: a baseline must be at most {} MiB", file.display(), Recipe::BYTES_MAX >> 20);
+    }
+    Baseline::from_json(&text).context(file.display())
+}
+
+/// The error for a history in the place of a run or a recipe.
+pub const HISTORY: &str = "this file is a client history, so it has no node events. Use 'splitbrain check FILE --out \
+     verdict.html' to check it and write a report";
+
+/// Whether a text that is no run and no recipe seems to be a history.
+pub fn is_history(text: &str) -> bool {
+    /// A log may have this many bytes before its first request.
+    const PREAMBLE: usize = 4 << 20;
+    let head = String::from_utf8_lossy(&text.as_bytes()[..text.len().min(PREAMBLE)]);
+    let marks = [":invoke", "\"invoke\"", "\"splitbrain-history\"", "\"Call\"", "\"call"];
+    let is_ours =
+        ["\"splitbrain-trace\"", "\"splitbrain-recipe\""].iter().any(|it| head.contains(it));
+    !is_ours && marks.iter().any(|mark| head.contains(mark))
+}
+
+/// The text of a file, up to the first byte beyond the largest recipe.
+///
+/// # Errors
+/// When the file cannot be read, or is no text.
+pub fn read_text(file: &Path) -> Result<String> {
+    let mut text = Vec::new();
+    File::open(file)
+        .and_then(|file| file.take(Recipe::BYTES_MAX + 1).read_to_end(&mut text))
+        .context(format_args!("failed to read {}", file.display()))?;
+    text_of(text).context(format_args!("{}: not a text file", file.display()))
+}
+
+/// The text in UTF-8 or, after a byte-order mark, in UTF-16. The mark is left out.
+///
+/// # Errors
+/// When the bytes are neither.
+pub fn text_of(mut bytes: Vec<u8>) -> std::result::Result<String, &'static str> {
+    let unit = match bytes[..] {
+        [0xFF, 0xFE, ..] => u16::from_le_bytes,
+        [0xFE, 0xFF, ..] => u16::from_be_bytes,
+        _ => {
+            let mark = if bytes.starts_with("\u{feff}".as_bytes()) { 3 } else { 0 };
+            bytes.drain(..mark);
+            return String::from_utf8(bytes).map_err(|_| "it is neither UTF-8 nor UTF-16");
+        }
+    };
+    let units = bytes[2..].chunks(2).map(|pair| pair.try_into().map_or(0xD800, unit));
+    char::decode_utf16(units).map(|it| it.map_err(|_| "invalid UTF-16")).collect()
+}

@@ -1,0 +1,505 @@
+//! A session at the terminal: runs a search, shows its progress, reports the verdict and keeps
+//! the run.
+//!
+//! This is the only module of the crate that talks to a terminal. Like campaign.rs, it reads a
+//! clock. The program and a learner's own binary share it.
+
+mod compared;
+mod measured;
+
+use std::io::{self, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+use splitbrain_checkers::show::visible::{count, plural};
+use splitbrain_core::account::Account;
+use splitbrain_core::{Trace, Validity, Verdict, remark};
+use splitbrain_report::{
+    CAUSES, COLUMNS, Colour, Counts, Evidence, Glyphs, Latency, Metrics, ROWS, Requests, Screen,
+    Step, Style, all_shapes, evidence, same_as_text, transcript, with_lies_marked, write_within,
+};
+use splitbrain_sim::{Effort, Histogram, Recipe, Subject};
+
+use crate::account::Asked;
+use crate::campaign::{Budget, Control, Failure, Plan, Progress, Report, campaign, describe};
+use crate::coverage::Coverage;
+use crate::measured::Measured;
+use crate::terminal::runs::{self, Keep};
+use crate::terminal::session_error::SessionError;
+
+/// The settings of a session.
+#[derive(Clone, Debug)]
+pub struct Session {
+    /// The style of the verdict.
+    pub style: Style,
+    /// Whether the verdict is written as JSON; the screen then goes to standard error.
+    pub json: bool,
+    /// Whether progress is shown.
+    pub progress: bool,
+    /// The folder in which runs are kept.
+    pub runs: PathBuf,
+    /// The command that replays a run; `{}` stands for the run's number.
+    pub replay: String,
+    /// The command that runs a harder search; `{}` stands for an option. Empty if there is no
+    /// such command.
+    pub harder: String,
+    /// The command that explains a finding; `{}` stands for the finding's id.
+    pub explain: String,
+}
+
+impl Session {
+    /// A session on this terminal. It honours `NO_COLOR`, and uses colour and progress only on a
+    /// terminal.
+    #[expect(clippy::disallowed_methods, reason = "how a verdict looks may depend on the terminal")]
+    pub fn here(json: bool) -> Self {
+        let set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+        let terminal = if json { io::stderr().is_terminal() } else { io::stdout().is_terminal() };
+        let colour = terminal && !set("NO_COLOR");
+        let dumb = std::env::var("TERM").is_ok_and(|term| term == "dumb");
+        Self {
+            style: Style {
+                colour: if colour && !dumb { Colour::Ansi } else { Colour::Never },
+                glyphs: Glyphs::Unicode,
+            },
+            json,
+            progress: io::stderr().is_terminal() && !dumb,
+            runs: runs::RUNS.into(),
+            replay: "splitbrain replay {}".into(),
+            harder: String::new(),
+            explain: "splitbrain explain {}".into(),
+        }
+    }
+
+    /// A session that prints nothing by itself.
+    pub(crate) fn silent(style: Style) -> Self {
+        Self {
+            style,
+            json: false,
+            progress: false,
+            runs: runs::RUNS.into(),
+            replay: String::new(),
+            harder: String::new(),
+            explain: String::new(),
+        }
+    }
+
+    /// Runs a search with a health check at the end of each cluster, reports its verdict, and keeps
+    /// the run if it failed, or if it was under load.
+    ///
+    /// # Errors
+    /// When the program cannot run in these clusters.
+    pub fn run(
+        &self,
+        subject: &dyn Subject,
+        plan: &Plan,
+        stop: &AtomicBool,
+    ) -> Result<Report, SessionError> {
+        self.run_within(subject, plan, Budget::Seeds, false, stop)
+    }
+
+    /// Does the same as [`run`](Self::run), and also reports the [`Coverage`] of the clusters up to
+    /// the first failure.
+    ///
+    /// # Errors
+    /// When the program cannot run in these clusters.
+    pub fn run_with_coverage(
+        &self,
+        subject: &dyn Subject,
+        plan: &Plan,
+        stop: &AtomicBool,
+    ) -> Result<Report, SessionError> {
+        self.run_within(subject, plan, Budget::Seeds, true, stop)
+    }
+
+    /// Does the same as one of these two, and goes on until the budget is spent.
+    ///
+    /// # Errors
+    /// When the program cannot run in these clusters.
+    #[doc(hidden)]
+    pub fn run_within(
+        &self,
+        subject: &dyn Subject,
+        plan: &Plan,
+        budget: Budget,
+        has_coverage: bool,
+        stop: &AtomicBool,
+    ) -> Result<Report, SessionError> {
+        self.run_as_asked(subject, plan, (budget, &Asked::default()), has_coverage, stop)
+    }
+
+    /// Does the same. The verdict names what was asked for and had no effect.
+    ///
+    /// # Errors
+    /// When the program cannot run in these clusters.
+    #[doc(hidden)]
+    pub fn run_as_asked(
+        &self,
+        subject: &dyn Subject,
+        plan: &Plan,
+        asked: (Budget, &Asked),
+        has_coverage: bool,
+        stop: &AtomicBool,
+    ) -> Result<Report, SessionError> {
+        let meter = Meter::new(self.progress);
+        let control = Control { progress: &|progress| meter.show(progress), stop };
+        let measured = Measured::campaign_as_asked(subject, plan, asked, control)?;
+        let seeds = plan.seeds.start..plan.seeds.start + measured.report().worlds;
+        let covered = || Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, control);
+        let coverage = has_coverage.then(covered).transpose()?;
+        meter.clear();
+        self.tell_with(&measured, Some(subject), coverage.as_ref())?;
+        Ok(measured.into_report())
+    }
+
+    /// Runs a search and shows its progress.
+    ///
+    /// # Errors
+    /// When the program cannot run in these clusters.
+    pub fn campaign(
+        &self,
+        subject: &dyn Subject,
+        plan: &Plan,
+        stop: &AtomicBool,
+    ) -> Result<Report, SessionError> {
+        let meter = Meter::new(self.progress);
+        let progress = |progress: Progress| meter.show(progress);
+        let report = campaign(subject, plan, Control { progress: &progress, stop })?;
+        meter.clear();
+        Ok(report)
+    }
+
+    /// Prints the verdict of a search, and keeps the run if it failed. Returns the folder of that
+    /// run. If the run cannot be kept, a line below the verdict says so.
+    ///
+    /// # Errors
+    /// When the verdict cannot be written.
+    pub fn tell(&self, report: &Report) -> Result<Option<PathBuf>, SessionError> {
+        self.tell_with(&report.clone().into(), None, None)
+    }
+
+    /// Does the same for a verdict with its account.
+    ///
+    /// # Errors
+    /// When the verdict cannot be written.
+    #[doc(hidden)]
+    pub fn tell_measured(&self, measured: &Measured) -> Result<Option<PathBuf>, SessionError> {
+        self.tell_with(measured, None, None)
+    }
+
+    fn tell_with(
+        &self,
+        measured: &Measured,
+        subject: Option<&dyn Subject>,
+        coverage: Option<&Coverage>,
+    ) -> Result<Option<PathBuf>, SessionError> {
+        let (folder, note) = match self.keep_measured(measured, subject) {
+            Ok(folder) => (folder, String::new()),
+            Err(why) => (None, runs::not_kept(&why)),
+        };
+        let mut screen = self.measured_screen(measured, folder.as_deref()) + &note;
+        screen.extend(coverage.map(|coverage| coverage.table(self.style)));
+        if self.json {
+            let mut value = measured.describe();
+            if let Some(coverage) = coverage {
+                value["coverage"] = coverage.describe();
+            }
+            value["run"] = json!(folder.as_ref().map(|folder| folder.display().to_string()));
+            write_out(&format!("{value:#}\n"))?;
+            write_err(&screen)?;
+        } else {
+            write_out(&screen)?;
+        }
+        Ok(folder)
+    }
+
+    /// Runs one recipe again, and shrinks it if `effort` allows that. Prints nothing.
+    ///
+    /// # Errors
+    /// When the recipe cannot be run.
+    pub fn replay(
+        &self,
+        subject: &dyn Subject,
+        recipe: Recipe,
+        effort: Effort,
+    ) -> Result<Report, SessionError> {
+        Ok(Measured::replay(subject, recipe, effort)?.into_report())
+    }
+
+    pub(crate) fn keep(&self, report: &Report, failure: &Failure) -> io::Result<PathBuf> {
+        self.keep_as(report, failure, &format!("{:#}\n", describe(report)))
+    }
+
+    fn keep_as(&self, report: &Report, failure: &Failure, verdict: &str) -> io::Result<PathBuf> {
+        let (recipe, run) = failure.smallest();
+        let (text, found) = (recipe.to_json(), failure.recipe.to_json());
+        let keep = Keep {
+            recipe: Some(&text),
+            recipe_found: failure.shrunk.is_some().then_some(found.as_str()),
+            verdict,
+            history: run.history.as_deref(),
+            evidence: run.trace.as_ref().map(|trace| evidence(trace, &run.verdict, recipe)),
+        };
+        runs::keep(&self.runs, &report.program, &keep)
+    }
+
+    /// Runs one recipe again, and prints at most `events` of its events and the verdict. The run is
+    /// not saved again; `kept` is the folder that it comes from. If `json` is set, only the verdict
+    /// is printed.
+    ///
+    /// # Errors
+    /// When the recipe cannot be run, or the output cannot be written.
+    pub fn retell(
+        &self,
+        subject: &dyn Subject,
+        recipe: &Recipe,
+        effort: Effort,
+        events: usize,
+        kept: Option<&Path>,
+    ) -> Result<Report, SessionError> {
+        let measured = Measured::replay(subject, recipe.clone(), effort)?;
+        if self.json {
+            write_out(&format!("{:#}\n", measured.describe()))?;
+            return Ok(measured.into_report());
+        }
+        if measured.is_charted() {
+            self.retell_charted(&measured, subject, events, kept)?;
+            return Ok(measured.into_report());
+        }
+        let report = measured.into_report();
+        let run = match &report.failure {
+            Some(failure) => failure.smallest().1.clone(),
+            None => splitbrain_sim::run_with_states(subject, recipe)?,
+        };
+        if let Some(trace) = &run.trace {
+            let trace = with_lies_marked(trace);
+            let evidence = evidence(&trace, &run.verdict, recipe);
+            write_out(&transcript(&evidence, events, self.style))?;
+            // The verdict of a failed run has the shapes.
+            write_out(&match report.failure {
+                Some(_) => same_as_text(&evidence, self.style),
+                None => all_shapes(&evidence, self.style),
+            })?;
+        }
+        write_out("\n")?;
+        write_out(&self.whole_screen(&report, kept))?;
+        Ok(report)
+    }
+
+    /// The verdict as one screen of text.
+    pub fn screen(&self, report: &Report, folder: Option<&Path>) -> String {
+        self.render(report, &Account::default(), folder, Some(ROWS))
+    }
+
+    /// The verdict with the whole story, which may be longer than a screen.
+    pub fn whole_screen(&self, report: &Report, folder: Option<&Path>) -> String {
+        self.render(report, &Account::default(), folder, None)
+    }
+
+    fn render(
+        &self,
+        report: &Report,
+        account: &Account,
+        folder: Option<&Path>,
+        rows: Option<usize>,
+    ) -> String {
+        let nothing = Trace::default();
+        let Report { worlds, wanted, .. } = *report;
+        let stopped = (worlds < wanted)
+            .then(|| format!("stopped after {} of {}", count(worlds), plural(wanted, "run")));
+        let mut undecided = Verdict {
+            undecided: stopped.into_iter().chain(report.why_inconclusive()).collect(),
+            ..Verdict::default()
+        };
+        let mut passed = Verdict { remarks: weakness(report), ..Verdict::NOTHING };
+        account.settle(&mut undecided);
+        account.settle(&mut passed);
+        let mut next = Vec::new();
+        let (verdict, evidence) = match &report.failure {
+            Some(failure) => {
+                let (recipe, run) = failure.smallest();
+                let id = run.verdict.findings.first().map_or("", |finding| &finding.id);
+                next = self.steps(id, folder);
+                let trace = run.trace.as_ref().unwrap_or(&nothing);
+                (&run.verdict, evidence(trace, &run.verdict, recipe))
+            }
+            None if report.validity() == Validity::Unknown => (
+                &undecided,
+                Evidence { trace: &nothing, operations: &[], findings: &[], faults: &[] },
+            ),
+            None => {
+                let harder = |option: &str, what: &str| Step {
+                    command: self.harder.replace("{}", option),
+                    what: what.into(),
+                };
+                if !self.harder.is_empty() {
+                    next.push(harder("--for 10m", "continue with more runs"));
+                    next.push(harder("--swarm", "also vary the network and the number of nodes"));
+                    next.push(harder("--adversary", "isolate, crash or pause each new leader"));
+                }
+                (&passed, Evidence { trace: &nothing, operations: &[], findings: &[], faults: &[] })
+            }
+        };
+        let screen = Screen {
+            program: &report.program,
+            verdict,
+            evidence,
+            counts: counts_of(report),
+            metrics: Some(measured(&report.metrics, report.failure.is_none().then_some(account))),
+            elapsed: Some(report.elapsed),
+            causes: CAUSES,
+            next,
+        };
+        write_within(screen.lines(COLUMNS, rows, requests(&report.metrics)), self.style, COLUMNS)
+    }
+
+    fn steps(&self, id: &str, folder: Option<&Path>) -> Vec<Step> {
+        let step = |command: String, what: &str| Step { command, what: what.into() };
+        let mut steps = Vec::new();
+        if let Some(folder) = folder {
+            let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or(runs::LATEST);
+            let number = name.split('-').next().unwrap_or(name).trim_start_matches('0');
+            steps.push(step(self.replay.replace("{}", number), "show all events and their causes"));
+            let picture = runs::short(folder).join("diagram.svg").display().to_string();
+            steps.push(step(picture, "a diagram of this run"));
+        }
+        steps.push(step(self.explain.replace("{}", id), "meaning, causes and fix"));
+        steps
+    }
+}
+
+/// Warnings about the runs that the checker has not decided, and about unsupported operations.
+fn weakness(report: &Report) -> Vec<(String, String)> {
+    let mut warnings = Vec::new();
+    if let (undecided @ 1.., Some(why)) = &report.undecided {
+        let verb = if *undecided == 1 { "is" } else { "are" };
+        let text = format!("{} {verb} inconclusive ({why})", plural(*undecided, "run"));
+        warnings.push((remark::WEAKER_BECAUSE.into(), text));
+    }
+    for kind in report.metrics.successes.unsupported() {
+        warnings.push((remark::WEAKER_BECAUSE.into(), format!("the node does not support {kind}")));
+    }
+    warnings
+}
+
+/// How much a search tried, and how far its failure was shrunk.
+pub(crate) fn counts_of(report: &Report) -> Counts {
+    let mut counts =
+        Counts { worlds: report.worlds, worlds_planned: report.wanted, ..Counts::default() };
+    if let Some(failure) = &report.failure {
+        let sizes = |recipe: &Recipe| {
+            let operations = recipe.operations.len() as u64;
+            (operations, recipe.faults.len() as u64, u64::from(recipe.config.nodes))
+        };
+        let (small, found) = (sizes(failure.smallest().0), sizes(&failure.recipe));
+        counts.seed = Some(failure.seed);
+        // The requests of a load are not in its recipe.
+        let is_loaded = failure.recipe.deployment.as_ref().is_some_and(|it| it.load.is_some());
+        let sent = if is_loaded { failure.run.metrics.operations } else { found.0 };
+        counts.operations = (if failure.shrunk.is_some() { small.0 } else { sent }, sent);
+        counts.faults = (small.1, found.1);
+        counts.nodes = (small.2, found.2);
+    }
+    counts
+}
+
+const fn requests(metrics: &splitbrain_sim::Metrics) -> Requests {
+    Requests { sent: metrics.operations, succeeded: metrics.ok, unsent: metrics.unsent() }
+}
+
+fn measured(metrics: &splitbrain_sim::Metrics, account: Option<&Account>) -> Metrics {
+    /// Faults cause some errors. One that more of the requests get is worth a line.
+    const PERCENT_MIN: u64 = 20;
+    let error = account.and_then(|account| account.errors.most_frequent());
+    let error = error.filter(|(_, times)| times * 100 >= metrics.operations * PERCENT_MIN);
+    let error = error.map(|(text, times)| {
+        format!("{} of {} failed with: {text}", count(times), plural(metrics.operations, "request"))
+    });
+    let quantiles = |spans: &Histogram| {
+        let quantile = |part| spans.quantile(part, 100);
+        quantile(50).map(|p50| Latency {
+            p50,
+            p95: quantile(95).unwrap_or(p50),
+            p99: quantile(99).unwrap_or(p50),
+            max: spans.max(),
+        })
+    };
+    Metrics {
+        operations: metrics.ok,
+        writes: metrics.written,
+        messages: Some(metrics.messages),
+        bytes: Some(metrics.bytes),
+        syncs: Some(metrics.syncs),
+        latency: quantiles(&metrics.latency),
+        stable: quantiles(&metrics.spread),
+        idle: Some((metrics.idle_messages, Duration::from_nanos(metrics.idle_node_ns))),
+        refusals: requests(metrics).many_unsent().or(error),
+    }
+}
+
+/// A line on the terminal that shows the progress.
+struct Meter {
+    shown: Mutex<Option<Instant>>,
+    on: bool,
+}
+
+impl Meter {
+    const fn new(on: bool) -> Self {
+        Self { shown: Mutex::new(None), on }
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the refresh rate decides nothing")]
+    fn show(&self, progress: Progress) {
+        if !self.on || progress.elapsed < Duration::from_millis(300) {
+            return;
+        }
+        let Ok(mut shown) = self.shown.lock() else { return };
+        if shown.is_some_and(|last| last.elapsed() < Duration::from_millis(100)) {
+            return;
+        }
+        *shown = Some(Instant::now());
+        let millis = progress.elapsed.as_millis().max(1);
+        let rate = u128::from(progress.done) * 1_000 / millis;
+        let left = u128::from(progress.worlds - progress.done) / rate.max(1);
+        let text = if progress.shrinking {
+            format!("run {} failed; shrinking it ...", progress.done)
+        } else {
+            format!(
+                "{} of {} runs · {rate} per second · about {left} s left",
+                progress.done, progress.worlds
+            )
+        };
+        let _ = write_err(&format!("\r\x1b[2K{text}"));
+    }
+
+    fn clear(&self) {
+        if self.shown.lock().is_ok_and(|shown| shown.is_some()) {
+            let _ = write_err("\r\x1b[2K");
+        }
+    }
+}
+
+/// Writes to standard output. A closed pipe is not an error.
+///
+/// # Errors
+/// When the text cannot be written.
+pub fn write_out(text: &str) -> io::Result<()> {
+    quietly(io::stdout().lock(), text)
+}
+
+/// Writes to standard error. A closed pipe is not an error.
+///
+/// # Errors
+/// When the text cannot be written.
+pub fn write_err(text: &str) -> io::Result<()> {
+    quietly(io::stderr().lock(), text)
+}
+
+fn quietly(mut to: impl Write, text: &str) -> io::Result<()> {
+    match to.write_all(text.as_bytes()).and_then(|()| to.flush()) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        done => done,
+    }
+}

@@ -1,0 +1,393 @@
+//! The course, from a learner's side: `init`, `watch`, `list`, `check`, `hint`, `reset`,
+//! `progress`, `grade`, `adopt`.
+//!
+//! PROBLEM     A learner who has an idea must get the verdict at once, without steps that distract
+//!             from the idea.
+//! IDEA        The learner has a folder of their own, a program to edit, and a loop: save a file,
+//!             read the verdict.
+//! RULES       The main functions of `watch` are also commands, for learners who work in another
+//!             way. The verdict is the same in both cases.
+//! READ NEXT   commands/lab.rs → commands/init.rs → commands/exam.rs → commands/watch.rs
+
+mod adopt;
+mod analysis;
+mod blank;
+mod build;
+mod carried;
+mod check;
+mod compiler_hints;
+mod confine;
+mod demos;
+mod desk;
+mod dev;
+mod difference;
+mod edition;
+mod encoded;
+mod exam;
+mod extensions;
+mod files;
+mod fold;
+mod foreign;
+mod function;
+mod grade;
+mod grades;
+mod http_proxy;
+mod ignored;
+mod init;
+mod interface;
+mod journal;
+mod judge;
+mod lab;
+mod manifest;
+mod merge;
+mod note;
+mod outcome;
+mod overview;
+mod pages;
+mod paths;
+mod placeholders;
+mod places;
+mod postmortem;
+mod prebuild;
+mod prints;
+mod proof_checker;
+mod provided;
+mod real;
+mod report;
+mod rerun;
+mod reset;
+mod route;
+mod served;
+mod served_service;
+mod shift;
+mod shop;
+mod shop_files;
+mod shop_texts;
+mod snapshot;
+mod solutions;
+mod starters;
+mod store_servers;
+mod swap;
+mod tap;
+mod texts;
+mod trust;
+mod watch;
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+
+use anyhow::{Result, bail};
+use splitbrain_report::Style;
+use splitbrain_runner::columns::COLUMNS;
+use splitbrain_search::grade::Clusters;
+use splitbrain_search::{Session, write_err, write_out};
+use splitbrain_sim::Recipe;
+use splitbrain_sim::measures::COSTS;
+
+use crate::folder::{Folder, exercises};
+use crate::project::{STORE, lessons, project};
+use crate::shop::SHOP;
+use build::Build;
+use edition::Edition;
+use lab::Lab;
+use outcome::{Outcome, Step};
+use real::extensions::Extension;
+use rerun::Rerun;
+
+pub use adopt::{Adopt, adopt};
+#[doc(hidden)] // for the gate
+pub use carried::node as carried_node;
+pub use check::check;
+pub use dev::{Dev, dev};
+pub use grade::{Grade, grade};
+#[doc(hidden)] // for the CLI
+pub use http_proxy::{ProxyOptions, proxy_exercise, serve_proxy};
+pub use lab::find;
+#[doc(hidden)] // for the CLI
+pub use note::note;
+#[doc(hidden)] // for the CLI
+pub use proof_checker::{BLOCK_HEADERS, serve_proof_checker};
+pub use real::{Site, grade_servers};
+pub use report::{DesignNote, Report, Verify, report, verify};
+pub use reset::{Reset, reset};
+pub use served::served;
+#[doc(hidden)] // for the CLI
+pub use served_service::{Service, built_service, service_exercise};
+#[doc(hidden)] // for the CLI
+pub use shift::{ShiftCommand, run_shift_command, shift_arguments};
+#[doc(hidden)] // for the CLI
+pub use shop::{IncidentReplay, is_incident, replay_incident};
+pub use store_servers::{built_store, is_store, serve_store};
+#[doc(hidden)] // for the CLI
+pub use store_servers::{store_can_change_members, store_cluster_size};
+#[doc(hidden)] // for the program and the gate
+pub use tap::{TAP, pinged_program, serve_tap};
+pub use trust::{Code, Consent};
+pub use watch::{OpenPage, watch};
+
+/// The default folder of `init`.
+pub const LAB: &str = "splitbrain-lab";
+
+/// Creates a lab directory, a library analysis inside the current one, or the guide's demos.
+pub fn init(folder: &Path) -> Result<u8> {
+    if let Some(directory) = demos::at(folder) {
+        return demos::init(directory);
+    }
+    analysis::Analysis::at(folder).map_or_else(|| init::init(folder), |analysis| analysis.init())
+}
+
+/// Whether the program was started in a lab folder.
+pub fn in_lab() -> bool {
+    matches!(Lab::find(), Ok(Some(_)))
+}
+
+/// Whether all names are exercises, and none is a file. Then `check` grades exercises, and does not
+/// judge histories.
+pub fn are_exercises(names: &[PathBuf]) -> bool {
+    let is_exercise = |path: &PathBuf| {
+        let name = path.to_str().unwrap_or_default();
+        !path.is_file()
+            && ([STORE, SHOP].contains(&name)
+                || Extension::named(name).is_some()
+                || analysis::Analysis::at(path).is_some()
+                || lessons().any(|folder| folder.name == name))
+    };
+    in_lab() && names.iter().all(is_exercise)
+}
+
+/// In a lab folder: an error for the first name that is neither a file nor an exercise, if it looks
+/// like the name of an exercise.
+pub fn misspelled(names: &[PathBuf]) -> Option<anyhow::Error> {
+    let missing = names.iter().filter(|path| !path.exists()).filter_map(|path| path.to_str());
+    let mut words =
+        missing.filter(|name| !["-", STORE, SHOP].contains(name) && !name.contains(['/', '.']));
+    words.find_map(|name| lab::find(name).err()).filter(|_| in_lab())
+}
+
+/// In a lab folder: the exercise that was probably meant by a wrong command.
+pub fn meant_exercise(typed: &str) -> Option<&'static str> {
+    lab::nearest_exercise(typed).filter(|_| in_lab())
+}
+
+/// The number of columns of the terminal; `None` if the output goes elsewhere.
+fn columns() -> Option<usize> {
+    let term = console::Term::stdout();
+    let (_, columns) = term.size_checked()?;
+    term.is_term().then(|| usize::from(columns))
+}
+
+/// The width of a page for people: that of the terminal, but not more than the usual one.
+fn page_columns() -> usize {
+    columns().unwrap_or(COLUMNS).min(COLUMNS)
+}
+
+/// Prints a text. On a terminal, its lines are broken between words.
+fn say(text: &str) -> Result<()> {
+    let text = columns().map_or_else(|| text.to_owned(), |columns| fold::fold(text, columns));
+    Ok(write_out(&text)?)
+}
+
+/// Lists the path, or the current track, with its medals.
+pub fn list() -> Result<u8> {
+    let lab = Lab::here()?;
+    say(&overview::list(&lab))?;
+    Ok(0)
+}
+
+/// Shows the learner's progress.
+pub fn progress() -> Result<u8> {
+    let lab = Lab::here()?;
+    say(&format!("{}\n{}", overview::everything(&lab), overview::bar(&lab, route::Route::Path)))?;
+    Ok(0)
+}
+
+/// The outcome as text, and its exit status.
+fn text_and_status(outcome: &Outcome) -> (String, u8) {
+    match outcome {
+        Outcome::Graded(graded) => (graded.screen.clone(), graded.exit_status()),
+        Outcome::Refused(refused) => {
+            let hint = pages::compiler_hint(refused).map(|it| fold::fold(&it, page_columns()));
+            (pages::refused(refused) + &hint.unwrap_or_default(), splitbrain_runner::COULD_NOT_RUN)
+        }
+        Outcome::Failed(why) => (format!("error: {why}"), splitbrain_runner::COULD_NOT_RUN),
+        Outcome::Stopped => ("stopped\n".into(), splitbrain_runner::COULD_NOT_RUN),
+    }
+}
+
+/// A progress line on a terminal.
+struct Meter {
+    on: bool,
+}
+
+impl Meter {
+    fn show(&self, name: &str, step: Step) {
+        if self.on {
+            let room = page_columns().saturating_sub(1);
+            let text = fold::first_words(&pages::step(name, step), room);
+            let _ = write_err(&format!("\r\x1b[2K{text}"));
+        }
+    }
+
+    fn clear(&self) {
+        if self.on {
+            let _ = write_err("\r\x1b[2K");
+        }
+    }
+}
+
+/// Replays a recipe of an exercise with the learner's own node; `None` if the recipe belongs to no
+/// exercise.
+pub fn replay(recipe: &Recipe, file: &Path, events: usize, json: bool) -> Result<Option<u8>> {
+    let Some((lab, folder)) = program_here(&recipe.program)? else { return Ok(None) };
+    Rerun::new(&lab, folder)?.replay(file, events, json).map(Some)
+}
+
+/// Runs a recipe of an exercise with the learner's own node, and writes the run into this folder.
+/// Returns false if the recipe belongs to no exercise.
+pub fn rerun(recipe: &Recipe, run: &Path) -> Result<bool> {
+    let Some((lab, folder)) = program_here(&recipe.program)? else { return Ok(false) };
+    Rerun::new(&lab, folder)?.rerun_in(recipe, run).map(|()| true)
+}
+
+/// Asks before a saved run or the viewer starts the code in someone else's lab directory.
+pub fn approve_lab(consent: Consent) -> Result<()> {
+    let Ok(root) = Lab::folder_here() else { return Ok(()) };
+    if Code::lab(&root).is_known() {
+        return Ok(());
+    }
+
+    let risk = "this compiles and runs the code in a lab that you have not worked in\n  \
+                It has no sandbox, so it can access your files and the network:";
+    let remedy = "run 'splitbrain check' there once, or replay with\n  --trust";
+    consent.ask_with_remedy(risk, &[root.display().to_string()], remedy)
+}
+
+/// Whether a recipe names an exercise or step of the lab around the current directory.
+pub fn is_exercise_here(name: &str) -> bool {
+    matches!(program_here(name), Ok(Some(_)))
+}
+
+/// Builds the learner's present service, if this is the system file of an exercise on the shop.
+pub fn build_service(system: &Path, consent: Consent) -> Result<()> {
+    let is_own = |it: &&Folder| system.parent() == Some(&places::home(it));
+    let (Some(folder), Some(lab)) = (crate::shop::all().iter().find(is_own), Lab::find()?) else {
+        return Ok(());
+    };
+    approve_lab(consent)?;
+
+    let (root, snapshot, stop) = (&*lab.root, &lab.snapshot(folder), &AtomicBool::new(false));
+    let (colour, tell) = (style().colour, &|_| ());
+    match (Build { root, folder, snapshot, colour, foreign: None, stop, tell }).service()? {
+        Ok(_) => Ok(()),
+        Err(outcome) => {
+            bail!("failed to run your service:\n{}", text_and_status(&outcome).0.trim_end())
+        }
+    }
+}
+
+/// Runs the learner's program for an exercise with these arguments.
+///
+/// # Errors
+/// When the current folder has no such exercise, or the program fails.
+#[doc(hidden)]
+pub fn run_exercise(name: &str, words: &[String]) -> Result<()> {
+    let Some((lab, folder)) = program_here(name)? else { bail!("unknown exercise {name:?}") };
+    Rerun::new(&lab, folder)?.run_with(words)
+}
+
+/// The lab folder around the current folder, and the exercise or step that a recipe names. A store
+/// that was started by hand has its own name in its recipes.
+fn program_here(name: &str) -> Result<Option<(Lab, &'static Folder)>> {
+    let store = || project().steps().last().filter(|_| name == STORE);
+    let folder = || self_grading().find(|folder| folder.name == name).or_else(store);
+    Ok(Lab::find()?.and_then(|lab| Some((lab, folder()?))))
+}
+
+/// The exercises and steps whose programs link the library, and so can run a recipe.
+fn self_grading() -> impl Iterator<Item = &'static Folder> {
+    exercises().iter().chain(project().steps())
+}
+
+/// The type of the learner's node in this exercise; `None` if there is no such exercise here.
+pub fn node_type(exercise: &str) -> Result<Option<String>> {
+    let folder = exercises().iter().find(|folder| folder.name == exercise);
+    let (Some(lab), Some(folder)) = (Lab::find()?, folder) else { return Ok(None) };
+    let text = std::fs::read_to_string(lab.root.join(Lab::source(folder)))?;
+    Ok(splitbrain_builder::node_type(&text).map(String::from))
+}
+
+/// The exercises and steps of the lab folder around the current folder, each with its workload.
+pub fn exercises_here() -> Vec<(&'static str, &'static str)> {
+    let all = in_lab().then(self_grading).into_iter().flatten();
+    all.map(|folder| (folder.name, &*folder.exercise.workload)).collect()
+}
+
+/// Checks that a node for this exercise can run by itself: as a server, or in another language.
+pub fn runs_alone(folder: &Folder) -> Result<()> {
+    let Folder { name, exercise, .. } = folder;
+    if let Some(reason) = folder.kind.texts.not_a_node {
+        bail!("{name} {reason}; try: splitbrain check {name}");
+    }
+    if let Some(given) = exercise.given.first().and_then(|path| path.rsplit("::").next()) {
+        bail!(
+            "{name} depends on the provided node {given}, so it runs only in the Rust simulator; \
+             try: splitbrain check {name}"
+        );
+    }
+    if exercise.all_clusters().any(|it| !it.deployments.is_empty()) {
+        bail!(
+            "the simulator assigns the node roles in {name}, so it runs only in the Rust \
+             simulator; try: splitbrain check {name}"
+        );
+    }
+    if splitbrain_builder::topics::of_workload(&folder.exercise.workload).is_some() {
+        bail!(
+            "the checker for {name} runs only in the Rust simulator; try: splitbrain check {name}"
+        );
+    }
+    Ok(())
+}
+
+/// The ids of the costs that exercises limit, and the names of their checks.
+pub fn limits() -> impl Iterator<Item = &'static str> {
+    let clusters = lessons().flat_map(|folder| folder.exercise.all_clusters());
+    let named = clusters.flat_map(Clusters::all_limits).filter(|limit| !limit.is_cost());
+    let names = BTreeSet::from_iter(named.map(|limit| &*limit.name).chain(shop_texts::checks()));
+    COSTS.iter().map(|cost| cost.id).chain(names)
+}
+
+/// The page on a limit or a check; `None` if there is none with this name.
+pub fn explain(limit: &str) -> Option<String> {
+    let cost = COSTS.iter().find(|cost| cost.id == limit);
+    cost.map(pages::cost).or_else(|| texts::named_limit(limit)).or_else(|| shop_texts::check(limit))
+}
+
+/// Shows the next hint for the last finding.
+pub fn hint(name: Option<&str>) -> Result<u8> {
+    let mut lab = Lab::here()?;
+    let folder = lab.failing(lab.named(name)?);
+    let next = (lab.tried(folder).hints + 1).min(pages::HINTS);
+    say(&give_hints(&mut lab, folder, 1..=next))?;
+    Ok(0)
+}
+
+/// Returns these hints, and records that they were given.
+fn give_hints(lab: &mut Lab, folder: &'static Folder, numbers: RangeInclusive<usize>) -> String {
+    let tried = lab.state.exercise.entry(folder.name.into()).or_default();
+    if tried.finding.is_some() {
+        tried.hints = tried.hints.max(*numbers.end());
+    }
+    let text = pages::hint(folder, tried, numbers, page_columns());
+    // Without a record, the next call in another process shows the same hints again.
+    let _ = lab.save();
+    let code = lab.snapshot(folder);
+    let note = starters::note(folder, code.text(&places::source(folder)), &text);
+    Edition::of(&code, folder).translate(&text) + &note
+}
+
+/// The style of the texts on this terminal.
+fn style() -> Style {
+    Session::here(false).style
+}
