@@ -8,7 +8,7 @@ pub(super) const LONG_FUNCTIONS: &[(&str, &str, usize)] = &[
     ("crates/simulator/report/tests/pictures/worlds.rs", "busy", 118),
 ];
 
-/// The maximum number of lines in a function, including its signature.
+/// The maximum number of lines of code in a function, including its signature.
 pub(super) const FUNCTION_LINES_MAX: usize = 60;
 
 /// The maximum width of a line, not counting the text of string literals.

@@ -179,7 +179,7 @@ pub(super) fn function_length(tree: &Tree) -> Result<Vec<Complaint>> {
                 Some(excuse) => used.push(excuse),
                 None => {
                     let max = ratchet::FUNCTION_LINES_MAX;
-                    let what = format!("{name} has {lines} lines, {max} allowed");
+                    let what = format!("{name} has {lines} lines of code, {max} allowed");
                     complaints.push(Complaint::new(file, line, what));
                 }
             }
