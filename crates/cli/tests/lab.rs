@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
-use splitbrain_course::exercises;
+use splitbrain_course::folder::exercises;
 
 pub(crate) struct Lab(pub(crate) PathBuf);
 

@@ -4,7 +4,7 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 use splitbrain_builder::{Library, Speed, workspace};
-use splitbrain_course::exercises;
+use splitbrain_course::folder::exercises;
 
 use super::lab::Lab;
 

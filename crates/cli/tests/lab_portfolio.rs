@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use splitbrain_core::Fingerprint;
-use splitbrain_course::exercises;
+use splitbrain_course::folder::exercises;
 
 use crate::lab::Lab;
 

@@ -4,5 +4,4 @@ mod bad_input;
 mod histories;
 mod layouts;
 mod outputs;
-mod released;
 mod trace_files;

@@ -68,7 +68,7 @@ const QUEUED: [(&str, Steps, &str); 30] = [
         "http-proxy",
         steps::http_proxy,
         "crates/teaching/gateway/ course/balancer/ course/overload/ crates/cli/tests/lab_proxy \
-         crates/cli/src/serve crates/teaching/course/src/commands/http_proxy",
+         crates/cli/src/serve crates/teaching/course/src/commands/serve/http_proxy",
     ),
     (
         "runtimes",
@@ -84,7 +84,7 @@ const QUEUED: [(&str, Steps, &str); 30] = [
         "shift-lab",
         steps::shift_lab,
         "course/shift/ crates/teaching/course/src/commands/shift crates/services/stack-run/src/run/phases/live \
-         crates/services/stack/src/commands/scenario crates/teaching/course/src/commands/report/shifts \
+         crates/services/stack/src/commands/scenario crates/teaching/course/src/commands/portfolio/shifts \
          crates/cli/tests/machines/live crates/cli/tests/machines/shifts",
     ),
     (
@@ -113,7 +113,7 @@ const QUEUED: [(&str, Steps, &str); 30] = [
     (
         "clusters",
         steps::clusters,
-        "demos/clusters/ crates/services/stack crates/teaching/course/src/commands/demos xtask/src/clusters",
+        "demos/clusters/ crates/services/stack crates/teaching/course/src/commands/init/demos xtask/src/clusters",
     ),
     ("rustdoc", steps::rustdoc, "crates/ xtask/"),
     ("learner", steps::learner, "crates/cli/"),

@@ -7,71 +7,26 @@
 //!             read the verdict.
 //! RULES       The main functions of `watch` are also commands, for learners who work in another
 //!             way. The verdict is the same in both cases.
-//! READ NEXT   commands/lab.rs → commands/init.rs → commands/exam.rs → commands/watch.rs
+//! READ NEXT   commands/lab.rs → commands/init.rs → commands/grading.rs → commands/watch.rs
 
-mod adopt;
 mod analysis;
-mod blank;
-mod build;
-mod carried;
 mod check;
-mod compiler_hints;
-mod confine;
-mod demos;
-mod desk;
 mod dev;
-mod difference;
-mod edition;
-mod encoded;
-mod exam;
-mod extensions;
-mod files;
-mod fold;
-mod foreign;
-mod function;
 mod grade;
-mod grades;
-mod http_proxy;
-mod ignored;
+mod grading;
 mod init;
-mod interface;
-mod journal;
-mod judge;
 mod lab;
-mod manifest;
-mod merge;
 mod note;
-mod outcome;
-mod overview;
-mod pages;
-mod paths;
-mod placeholders;
-mod places;
-mod postmortem;
-mod prebuild;
-mod prints;
-mod proof_checker;
-mod provided;
-mod real;
-mod report;
-mod rerun;
+mod portfolio;
+mod progress;
 mod reset;
-mod route;
-mod served;
-mod served_service;
+mod serve;
 mod shift;
 mod shop;
-mod shop_files;
-mod shop_texts;
-mod snapshot;
-mod solutions;
-mod starters;
-mod store_servers;
-mod swap;
-mod tap;
-mod texts;
-mod trust;
+mod store;
+mod terminal_pages;
 mod watch;
+mod wrap;
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -89,42 +44,42 @@ use splitbrain_sim::measures::COSTS;
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, lessons, project};
 use crate::shop::SHOP;
-use build::Build;
-use edition::Edition;
+use grading::build::Build;
+use grading::outcome::{Outcome, Step};
+use grading::real_servers::extensions::Extension;
+use grading::rerun::Rerun;
 use lab::Lab;
-use outcome::{Outcome, Step};
-use real::extensions::Extension;
-use rerun::Rerun;
+use lab::edition::Edition;
 
-pub use adopt::{Adopt, adopt};
-#[doc(hidden)] // for the gate
-pub use carried::node as carried_node;
 pub use check::check;
 pub use dev::{Dev, dev};
 pub use grade::{Grade, grade};
-#[doc(hidden)] // for the CLI
-pub use http_proxy::{ProxyOptions, proxy_exercise, serve_proxy};
+pub use grading::real_servers::{Site, grade_servers};
 pub use lab::find;
+pub use lab::trust::{Code, Consent};
 #[doc(hidden)] // for the CLI
 pub use note::note;
-#[doc(hidden)] // for the CLI
-pub use proof_checker::{BLOCK_HEADERS, serve_proof_checker};
-pub use real::{Site, grade_servers};
-pub use report::{DesignNote, Report, Verify, report, verify};
+pub use portfolio::{DesignNote, Report, Verify, report, verify};
 pub use reset::{Reset, reset};
-pub use served::served;
 #[doc(hidden)] // for the CLI
-pub use served_service::{Service, built_service, service_exercise};
+pub use serve::http_proxy::{ProxyOptions, proxy_exercise, serve_proxy};
+pub use serve::node::served;
+#[doc(hidden)] // for the CLI
+pub use serve::proof_checker::{BLOCK_HEADERS, serve_proof_checker};
+#[doc(hidden)] // for the CLI
+pub use serve::shop::{Service, built_service, service_exercise};
+pub use serve::store::{built_store, is_store, serve_store};
+#[doc(hidden)] // for the CLI
+pub use serve::store::{store_can_change_members, store_cluster_size};
+#[doc(hidden)] // for the program and the gate
+pub use serve::tap::{TAP, pinged_program, serve_tap};
 #[doc(hidden)] // for the CLI
 pub use shift::{ShiftCommand, run_shift_command, shift_arguments};
 #[doc(hidden)] // for the CLI
 pub use shop::{IncidentReplay, is_incident, replay_incident};
-pub use store_servers::{built_store, is_store, serve_store};
-#[doc(hidden)] // for the CLI
-pub use store_servers::{store_can_change_members, store_cluster_size};
-#[doc(hidden)] // for the program and the gate
-pub use tap::{TAP, pinged_program, serve_tap};
-pub use trust::{Code, Consent};
+pub use store::adopt::{Adopt, adopt};
+#[doc(hidden)] // for the gate
+pub use store::carried_raft::node as carried_node;
 pub use watch::{OpenPage, watch};
 
 /// The default folder of `init`.
@@ -132,8 +87,8 @@ pub const LAB: &str = "splitbrain-lab";
 
 /// Creates a lab directory, a library analysis inside the current one, or the guide's demos.
 pub fn init(folder: &Path) -> Result<u8> {
-    if let Some(directory) = demos::at(folder) {
-        return demos::init(directory);
+    if let Some(directory) = init::demos::at(folder) {
+        return init::demos::init(directory);
     }
     analysis::Analysis::at(folder).map_or_else(|| init::init(folder), |analysis| analysis.init())
 }
@@ -185,21 +140,25 @@ fn page_columns() -> usize {
 
 /// Prints a text. On a terminal, its lines are broken between words.
 fn say(text: &str) -> Result<()> {
-    let text = columns().map_or_else(|| text.to_owned(), |columns| fold::fold(text, columns));
+    let text = columns().map_or_else(|| text.to_owned(), |columns| wrap::fold(text, columns));
     Ok(write_out(&text)?)
 }
 
 /// Lists the path, or the current track, with its medals.
 pub fn list() -> Result<u8> {
     let lab = Lab::here()?;
-    say(&overview::list(&lab))?;
+    say(&progress::overview::list(&lab))?;
     Ok(0)
 }
 
 /// Shows the learner's progress.
 pub fn progress() -> Result<u8> {
     let lab = Lab::here()?;
-    say(&format!("{}\n{}", overview::everything(&lab), overview::bar(&lab, route::Route::Path)))?;
+    say(&format!(
+        "{}\n{}",
+        progress::overview::everything(&lab),
+        progress::overview::bar(&lab, progress::route::Route::Path)
+    ))?;
     Ok(0)
 }
 
@@ -208,8 +167,12 @@ fn text_and_status(outcome: &Outcome) -> (String, u8) {
     match outcome {
         Outcome::Graded(graded) => (graded.screen.clone(), graded.exit_status()),
         Outcome::Refused(refused) => {
-            let hint = pages::compiler_hint(refused).map(|it| fold::fold(&it, page_columns()));
-            (pages::refused(refused) + &hint.unwrap_or_default(), splitbrain_runner::COULD_NOT_RUN)
+            let hint =
+                terminal_pages::compiler_hint(refused).map(|it| wrap::fold(&it, page_columns()));
+            (
+                terminal_pages::refused(refused) + &hint.unwrap_or_default(),
+                splitbrain_runner::COULD_NOT_RUN,
+            )
         }
         Outcome::Failed(why) => (format!("error: {why}"), splitbrain_runner::COULD_NOT_RUN),
         Outcome::Stopped => ("stopped\n".into(), splitbrain_runner::COULD_NOT_RUN),
@@ -225,7 +188,7 @@ impl Meter {
     fn show(&self, name: &str, step: Step) {
         if self.on {
             let room = page_columns().saturating_sub(1);
-            let text = fold::first_words(&pages::step(name, step), room);
+            let text = wrap::first_words(&terminal_pages::step(name, step), room);
             let _ = write_err(&format!("\r\x1b[2K{text}"));
         }
     }
@@ -271,7 +234,7 @@ pub fn is_exercise_here(name: &str) -> bool {
 
 /// Builds the learner's present service, if this is the system file of an exercise on the shop.
 pub fn build_service(system: &Path, consent: Consent) -> Result<()> {
-    let is_own = |it: &&Folder| system.parent() == Some(&places::home(it));
+    let is_own = |it: &&Folder| system.parent() == Some(&lab::paths::home(it));
     let (Some(folder), Some(lab)) = (crate::shop::all().iter().find(is_own), Lab::find()?) else {
         return Ok(());
     };
@@ -354,21 +317,25 @@ pub fn runs_alone(folder: &Folder) -> Result<()> {
 pub fn limits() -> impl Iterator<Item = &'static str> {
     let clusters = lessons().flat_map(|folder| folder.exercise.all_clusters());
     let named = clusters.flat_map(Clusters::all_limits).filter(|limit| !limit.is_cost());
-    let names = BTreeSet::from_iter(named.map(|limit| &*limit.name).chain(shop_texts::checks()));
+    let names = BTreeSet::from_iter(
+        named.map(|limit| &*limit.name).chain(lab::shop_instructions::checks()),
+    );
     COSTS.iter().map(|cost| cost.id).chain(names)
 }
 
 /// The page on a limit or a check; `None` if there is none with this name.
 pub fn explain(limit: &str) -> Option<String> {
     let cost = COSTS.iter().find(|cost| cost.id == limit);
-    cost.map(pages::cost).or_else(|| texts::named_limit(limit)).or_else(|| shop_texts::check(limit))
+    cost.map(terminal_pages::cost)
+        .or_else(|| lab::instructions::named_limit(limit))
+        .or_else(|| lab::shop_instructions::check(limit))
 }
 
 /// Shows the next hint for the last finding.
 pub fn hint(name: Option<&str>) -> Result<u8> {
     let mut lab = Lab::here()?;
     let folder = lab.failing(lab.named(name)?);
-    let next = (lab.tried(folder).hints + 1).min(pages::HINTS);
+    let next = (lab.tried(folder).hints + 1).min(terminal_pages::HINTS);
     say(&give_hints(&mut lab, folder, 1..=next))?;
     Ok(0)
 }
@@ -379,15 +346,21 @@ fn give_hints(lab: &mut Lab, folder: &'static Folder, numbers: RangeInclusive<us
     if tried.finding.is_some() {
         tried.hints = tried.hints.max(*numbers.end());
     }
-    let text = pages::hint(folder, tried, numbers, page_columns());
+    let text = terminal_pages::hint(folder, tried, numbers, page_columns());
     // Without a record, the next call in another process shows the same hints again.
     let _ = lab.save();
     let code = lab.snapshot(folder);
-    let note = starters::note(folder, code.text(&places::source(folder)), &text);
+    let note = lab::starters::note(folder, code.text(&lab::paths::source(folder)), &text);
     Edition::of(&code, folder).translate(&text) + &note
 }
 
 /// The style of the texts on this terminal.
 fn style() -> Style {
     Session::here(false).style
+}
+
+fn without_colours(text: &str) -> String {
+    let mut parts = text.split('\x1b');
+    let first = parts.next();
+    first.into_iter().chain(parts.filter_map(|part| Some(part.split_once('m')?.1))).collect()
 }

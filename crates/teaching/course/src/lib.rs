@@ -26,7 +26,6 @@
 
 #[doc(hidden)] // for the program `splitbrain`
 pub mod commands;
-mod compat;
 #[doc(hidden)] // for the program and the gate
 pub mod folder;
 mod incident;
@@ -45,8 +44,6 @@ pub mod shop;
 mod tracks;
 mod trials;
 
-#[doc(hidden)]
-pub use compat::{Folder, Reference, exercises};
 pub use folder::Bug;
 #[doc(hidden)] // for the gate
 pub use measured::recorded;

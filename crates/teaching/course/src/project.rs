@@ -21,6 +21,9 @@ use crate::{Bug, Settings};
 /// The name of the project, of its folder and of its program.
 pub const STORE: &str = "store";
 
+/// The optional extensions of the store. They have tests, but are not steps.
+pub(crate) const EXTENSIONS: [&str; 3] = ["store-expiry", "store-watch", "store-idempotency"];
+
 /// The project.
 #[derive(Debug)]
 #[non_exhaustive]

@@ -1,6 +1,6 @@
 /**
  * The stage on the page of an exported store. The page contains the scripts, and either the store
- * as WebAssembly or the films of these scripts: see crates/teaching/course/src/commands/report/playable.rs.
+ * as WebAssembly or the films of these scripts: see crates/teaching/course/src/commands/portfolio/demo.rs.
  */
 import { refusal } from '../api.js';
 import { decodeBase64 } from '../site/assets.js';

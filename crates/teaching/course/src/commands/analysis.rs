@@ -18,8 +18,9 @@ use serde_json::json;
 use splitbrain_checkers::show::visible::listed;
 use splitbrain_search::write_out;
 
-use super::lab::Lab;
-use super::{foreign, placeholders, places, say};
+use super::grading::foreign;
+use super::lab::{Lab, paths, placeholders};
+use super::say;
 pub(super) use experiments::Conclusion;
 use experiments::{Experiments, Rejected};
 pub(super) use settings::GUIDED;
@@ -85,7 +86,7 @@ impl Analysis {
         let done =
             if directory.exists() { "Added any missing starter files to" } else { "Created" };
         for (file, text) in files.chain(common).filter(|(file, _)| !file.exists()) {
-            places::write(&file, text.replace("LIBRARY", name))?;
+            paths::write(&file, text.replace("LIBRARY", name))?;
         }
         say(&format!(
             "{done} {DIRECTORY}/{name}. Follow part {part} of {DIRECTORY}/README.md.\nTo test your work, run:\n\n  \
@@ -173,7 +174,7 @@ impl Analysis {
         let Self { name, directory } = self;
         let settings = &Settings::read(directory, name)?;
         let conclusion = Experiments { name, directory, settings, stop, print }.run(None)?;
-        places::write(
+        paths::write(
             &directory.join(sources::RESULT),
             serde_json::to_string_pretty(&conclusion)? + "\n",
         )

@@ -9,12 +9,15 @@ use splitbrain_search::{Session, write_err, write_out};
 use splitbrain_term::Interrupt;
 
 use super::analysis::Analysis;
-use super::exam::Exam;
+use super::grading::exam::Exam;
+use super::grading::outcome::Outcome;
+use super::grading::real_servers::extensions::Extension;
+use super::grading::scratch;
 use super::lab::{self, Lab, Record};
-use super::outcome::Outcome;
-use super::real::extensions::Extension;
-use super::store_servers::milestone;
-use super::{Meter, desk, extensions, note, overview, pages, say, text_and_status};
+use super::progress::overview;
+use super::serve::store::milestone;
+use super::store::extensions;
+use super::{Meter, note, say, terminal_pages, text_and_status};
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
 use crate::shop::{self, SHOP};
@@ -32,7 +35,7 @@ struct Check<'a> {
 /// Grades exercises for all medals, and records the results.
 pub fn check(names: &[PathBuf], all: bool, json: bool) -> Result<u8> {
     let checked = check_for_medals(names, all, json);
-    desk::clear();
+    scratch::clear();
     checked
 }
 
@@ -112,14 +115,14 @@ impl Check<'_> {
         let noted = examined.record(&mut self.lab, Record::Verify);
         if let Some(graded) = examined.outcome.grades() {
             if let Err(why) = &noted {
-                text += &pages::not_kept(why);
+                text += &terminal_pages::not_kept(why);
             }
             if examined.outcome.wins(folder.kind.goal) {
                 let how = "Add one sentence to your portfolio with: splitbrain note \"...\"";
                 let news = note::reminder(&self.lab, folder, how) + &milestone(&self.lab, folder);
                 text.extend((!news.is_empty()).then(|| format!("\n{news}")));
             }
-            text += &pages::next(graded, &noted);
+            text += &terminal_pages::next(graded, &noted);
             if self.json {
                 write_out(&format!("{}\n", serde_json::to_string(graded)?))?;
             }

@@ -3,10 +3,10 @@
 //! RULES       Each rule has one place, a test or a tool, and `cargo xtask ci` runs them all.
 //!             `check` runs the rules about exercises, for the exercises that an author is working
 //!             on.
-//! READ NEXT   dev/slips.rs → dev/mutate.rs
+//! READ NEXT   dev/mutations.rs → dev/mutate.rs
 
 mod mutate;
-mod slips;
+mod mutations;
 
 use std::process::{Command, Stdio};
 

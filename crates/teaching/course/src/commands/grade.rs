@@ -3,7 +3,7 @@
 //! RULES       There are no hidden tests, only hidden seeds. A teacher adds a salt that learners do
 //!             not know. A failure is reported with its recipe, and everybody who runs the recipe
 //!             gets the same failure. The exercises are copied, and built and run outside of the
-//!             folder, because another person may have written them: see foreign.rs.
+//!             folder, because another person may have written them: see grading/foreign.rs.
 
 use anyhow::Result;
 use clap::Args;
@@ -13,12 +13,14 @@ use splitbrain_search::grade::{Graded, Medal, Standing};
 use splitbrain_search::{Session, runs, write_err, write_out};
 use splitbrain_term::Interrupt;
 
-use super::exam::Exam;
-use super::foreign::{Foreign, printable};
+use super::grading::exam::Exam;
+use super::grading::foreign::{Foreign, printable};
+use super::grading::outcome::Outcome;
+use super::grading::real_servers;
+use super::lab::trust::Consent;
 use super::lab::{self, Lab};
-use super::outcome::Outcome;
-use super::trust::Consent;
-use super::{overview, real, text_and_status};
+use super::progress::overview;
+use super::text_and_status;
 use crate::folder::{Folder, exercises};
 
 #[derive(Args, Debug)]
@@ -55,14 +57,14 @@ pub fn grade(options: &Grade) -> Result<u8> {
     foreign.announce(&format!("{count} in {}", theirs.display()), options.real, options.consent)?;
     // Until here, Ctrl-C must also end the question.
     let stop = Interrupt::on_signals()?;
-    let left_out = real::announce(&folders, options.real)?;
+    let left_out = real_servers::announce(&folders, options.real)?;
     let print = |text: &str| if options.json { write_err(text) } else { write_out(text) };
     let (mut rows, mut all_won) = (Vec::new(), true);
     let mut exam = Exam::new(session.style, stop.flag(), &|_, _| ());
     (exam.foreign, exam.salt) = (Some(&foreign), options.salt.as_deref());
     for folder in folders {
         if left_out.contains(&folder.name) {
-            print(&real::not_repeated(folder.name))?;
+            print(&real_servers::not_repeated(folder.name))?;
             rows.push(json!({ "exercise": folder.name, "repeated": false }));
             continue;
         }

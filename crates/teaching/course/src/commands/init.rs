@@ -1,14 +1,16 @@
 //! `splitbrain init`: creates the lab folder of a learner.
 
+pub(super) mod demos;
+
 use std::path::Path;
 use std::{env, fs};
 
 use anyhow::{Context, Result, bail};
 use splitbrain_search::write_out;
 
-use super::files::{is_current, write_files};
 use super::lab::Lab;
-use super::overview;
+use super::lab::generated_files::{is_current, write_files};
+use super::progress::overview;
 use crate::folder::exercises;
 
 /// Creates the folder, with every exercise in it.
@@ -70,11 +72,11 @@ fn shell_word(path: &Path) -> String {
 mod tests {
     use splitbrain_search::grade::Medal;
 
-    use super::super::edition::Edition;
-    use super::super::files::refresh;
-    use super::super::lab;
-    use super::super::places::{self, LIBRARY};
     use super::*;
+    use crate::commands::lab;
+    use crate::commands::lab::edition::Edition;
+    use crate::commands::lab::generated_files::refresh;
+    use crate::commands::lab::paths::{self, LIBRARY};
     use crate::project::project;
 
     /// The progress and the manifest, as release 0.1.0 wrote them.
@@ -113,7 +115,7 @@ path = \"exercises/echo/echo.rs\"
 
     fn old_lab(name: &str) -> Lab {
         let root = env::temp_dir().join(format!("splitbrain-{name}-{}", std::process::id()));
-        places::write(&root.join(".splitbrain/state.toml"), STATE).unwrap();
+        paths::write(&root.join(".splitbrain/state.toml"), STATE).unwrap();
         Lab::open(&root).unwrap()
     }
 
@@ -122,14 +124,14 @@ path = \"exercises/echo/echo.rs\"
         let (Lab { root, .. }, stage) = (old_lab("solutions"), &project().stages[0]);
         let read = |file: &str| fs::read_to_string(root.join(file)).unwrap();
         for (file, text) in Edition::First.solution(stage) {
-            for directory in ["store".into(), places::solution(&stage.steps[0])] {
-                places::write(&root.join(directory).join(&file), &text).unwrap();
+            for directory in ["store".into(), paths::solution(&stage.steps[0])] {
+                paths::write(&root.join(directory).join(&file), &text).unwrap();
             }
         }
         let file = "solutions/shop/vanished/main.js";
         for notes in ["first", "second"] {
-            places::write(&root.join(file), notes).unwrap();
-            places::write(&root.join(LIBRARY).join("fingerprint"), "old").unwrap();
+            paths::write(&root.join(file), notes).unwrap();
+            paths::write(&root.join(LIBRARY).join("fingerprint"), "old").unwrap();
             init(&root).unwrap();
             assert!(read(file).contains("do update"));
         }
@@ -146,10 +148,10 @@ path = \"exercises/echo/echo.rs\"
         let root = lab.root.clone();
         let read = |file: &str| fs::read_to_string(root.join(file)).unwrap();
         for (file, text) in Edition::First.skeleton() {
-            places::write(&root.join("store").join(file), text).unwrap();
+            paths::write(&root.join("store").join(file), text).unwrap();
         }
         let old = exercise.skeleton.replace("ViewTimeout", "Silence");
-        places::write(&root.join(Lab::source(exercise)), old).unwrap();
+        paths::write(&root.join(Lab::source(exercise)), old).unwrap();
         let version = lab.version(exercise);
         init(&root).unwrap();
         assert_eq!(read("store/src/node.rs"), project().skeleton()["src/node.rs"]);

@@ -4,6 +4,25 @@
 //!             `repairs/`; splitbrain can create everything else again. `.splitbrain/state.toml`
 //!             marks the folder and may be committed. This module writes nothing outside of it.
 
+pub(super) mod backups;
+pub(super) mod diff;
+pub(super) mod edition;
+pub(super) mod function_exercises;
+pub(super) mod generated_files;
+pub(super) mod gitignore;
+pub(super) mod instructions;
+pub(super) mod manifest;
+pub(super) mod paths;
+pub(super) mod placeholders;
+pub(super) mod postmortem;
+pub(super) mod repairs;
+pub(super) mod shop_files;
+pub(super) mod shop_instructions;
+pub(super) mod snapshot;
+pub(super) mod solutions;
+pub(super) mod starters;
+pub(super) mod trust;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,17 +33,14 @@ use splitbrain_runner::nearest;
 use splitbrain_search::grade::{Graded, Medal, Standing};
 use splitbrain_search::write_err;
 
-use super::real::extensions::Extension;
-use super::snapshot::{Links, Snapshot, Version};
-use super::swap::KEPT;
-use super::trust::Code;
-use super::{files, places, solutions, starters};
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
-use crate::project::lessons;
-use crate::project::{STORE, Stage, project};
+use crate::project::{EXTENSIONS, STORE, Stage, lessons, project};
 use crate::shop::{self, SHOP};
 use crate::tracks::Track;
+use backups::KEPT;
+use snapshot::{Links, Snapshot, Version};
+use trust::Code;
 
 /// The file that marks a lab folder.
 const STATE: &str = ".splitbrain/state.toml";
@@ -128,8 +144,8 @@ pub(crate) enum Record {
 
 impl Lab {
     /// Creates a new lab folder. Earlier files of a learner in it stay.
-    pub(super) fn create(folder: &Path) -> Result<Self> {
-        files::write_files(folder)?;
+    pub(crate) fn create(folder: &Path) -> Result<Self> {
+        generated_files::write_files(folder)?;
         let first = exercises().first().context("there are no exercises")?;
         let state = State { current: first.name.into(), ..State::default() };
         let lab = Self { root: folder.canonicalize()?, state };
@@ -138,7 +154,7 @@ impl Lab {
     }
 
     /// Records that the user works in this lab, so that its runs replay without a question.
-    pub(super) fn remember_as_own(&self) {
+    pub(crate) fn remember_as_own(&self) {
         Code::lab(&self.root).remember();
     }
 
@@ -175,10 +191,10 @@ impl Lab {
     }
 
     /// Updates what another version of splitbrain has written.
-    pub(super) fn upgrade(&self) -> Result<()> {
-        if !files::is_current(&self.root) {
+    pub(crate) fn upgrade(&self) -> Result<()> {
+        if !generated_files::is_current(&self.root) {
             self.refresh_solutions()?;
-            files::refresh(&self.root)?;
+            generated_files::refresh(&self.root)?;
         }
         starters::update(&self.root, &|folder| self.has(folder, Medal::Correct))
     }
@@ -212,8 +228,8 @@ impl Lab {
     }
 
     /// Updates `.gitignore`. In a folder that cannot be written to, nobody has changed anything.
-    pub(super) fn show_work_to_git(&self) {
-        let _ = super::ignored::update(&self.root, &|folder| self.has(folder, Medal::Correct));
+    pub(crate) fn show_work_to_git(&self) {
+        let _ = gitignore::update(&self.root, &|folder| self.has(folder, Medal::Correct));
     }
 
     /// Saves the learner's progress.
@@ -237,7 +253,7 @@ impl Lab {
 
     /// The file with the main function, relative to the lab folder.
     pub(crate) fn source(folder: &Folder) -> PathBuf {
-        places::source(folder)
+        paths::source(folder)
     }
 
     /// The current exercise.
@@ -278,7 +294,7 @@ impl Lab {
     }
 
     /// The learner's program as it is on the disk.
-    pub(super) fn snapshot(&self, folder: &Folder) -> Snapshot {
+    pub(crate) fn snapshot(&self, folder: &Folder) -> Snapshot {
         Snapshot::of(&self.root, folder, Links::Follow)
     }
 
@@ -400,7 +416,7 @@ impl Lab {
 
     /// Writes our solution, if the learner may read it.
     pub(crate) fn show_solution(&self, folder: &Folder) -> Result<()> {
-        let place = self.root.join(places::solution(folder));
+        let place = self.root.join(paths::solution(folder));
         if place.exists() || !self.sees_solution(folder) {
             return Ok(());
         }
@@ -436,7 +452,7 @@ pub fn find(name: &str) -> Result<&'static Folder> {
     if let Some(first) = shop::exercises().first().filter(|_| name == SHOP) {
         bail!("the {SHOP} has several exercises; specify one, such as {}", first.name);
     }
-    if Extension::named(name).is_some() {
+    if EXTENSIONS.contains(&name) {
         bail!("{name} is an optional extension; test it with 'splitbrain check {name}'");
     }
     if ["shift", "shifts"].contains(&name) {

@@ -8,16 +8,16 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use splitbrain_search::write_out;
 
-use super::journal::{self, NOTE, Repair};
-use super::lab::Lab;
-use super::{places, say};
+use super::lab::repairs::{self, NOTE, Repair};
+use super::lab::{Lab, paths};
+use super::say;
 use crate::folder::Folder;
 
 /// Adds a sentence to the note on the most recent bug fix.
 pub fn note(sentence: &str) -> Result<u8> {
     let lab = Lab::here()?;
     ensure!(!sentence.trim().is_empty(), "the note is empty; describe what caused the bug");
-    let latest = bug_fixes(&lab.root).next_back().or_else(|| journal::repairs(&lab.root).pop());
+    let latest = bug_fixes(&lab.root).next_back().or_else(|| repairs::repairs(&lab.root).pop());
     let (directory, _) = latest.context(
         "there is no bug fix to describe yet; one is recorded when you make a failing test pass",
     )?;
@@ -53,7 +53,7 @@ fn undescribed(lab: &Lab, folder: &Folder) -> Option<(PathBuf, Repair)> {
 }
 
 fn bug_fixes(root: &Path) -> impl DoubleEndedIterator<Item = (PathBuf, Repair)> {
-    journal::repairs(root).into_iter().filter(|(directory, repair)| {
+    repairs::repairs(root).into_iter().filter(|(directory, repair)| {
         fs::read_to_string(directory.join("change.diff")).is_ok_and(|it| repair.is_bug_fix(&it))
     })
 }
@@ -63,7 +63,7 @@ fn save(root: &Path, directory: &Path, sentence: &str) -> Result<String> {
     let mut note = fs::read(&file).unwrap_or_default();
     note.extend((!note.is_empty()).then_some(b'\n'));
     note.extend(sentence.trim().bytes().chain([b'\n']));
-    places::write(&file, note)?;
+    paths::write(&file, note)?;
     let file = file.strip_prefix(root).unwrap_or(&file).display();
     Ok(format!("Saved your note in {file} for your portfolio.\n"))
 }

@@ -1,5 +1,7 @@
 //! `splitbrain reset`: begins an exercise or a stage again, and keeps the learner's files.
 
+mod blank_page;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
@@ -9,10 +11,11 @@ use clap::Args;
 use splitbrain_checkers::show::visible::plural;
 use splitbrain_search::grade::Medal;
 
-use super::lab::{self, Lab};
-use super::shop_files::{ensure_ours, untouched};
-use super::swap::swap;
-use super::{blank, carried, journal, places, say};
+use super::lab::backups::swap;
+use super::lab::shop_files::{ensure_ours, untouched};
+use super::lab::{self, Lab, paths, repairs};
+use super::say;
+use super::store::carried_raft;
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
 use crate::project::{STORE, Stage, project};
@@ -50,7 +53,7 @@ pub fn reset(options: &Reset) -> Result<u8> {
             _ => reset_service(&lab, folder, language)?,
         }
     } else if options.carry && folder.kind.package == Package::Store {
-        carried::carry(&mut lab, folder)?
+        carried_raft::carry(&mut lab, folder)?
     } else if options.carry {
         carry(&mut lab, folder)?
     } else if options.blank {
@@ -68,7 +71,7 @@ pub fn reset(options: &Reset) -> Result<u8> {
 pub(super) fn reset_exercise(lab: &mut Lab, folder: &Folder) -> Result<String> {
     match folder.kind.package {
         Package::Exercises => reset_file(lab, folder),
-        Package::Shop => reset_service(lab, folder, places::language(&lab.root, folder)),
+        Package::Shop => reset_service(lab, folder, paths::language(&lab.root, folder)),
         Package::Store => {
             let paths = Vec::from_iter(folder.stage().into_iter().flat_map(Stage::paths));
             reset_store(lab, &paths)
@@ -77,7 +80,7 @@ pub(super) fn reset_exercise(lab: &mut Lab, folder: &Folder) -> Result<String> {
 }
 
 fn reset_file(lab: &mut Lab, folder: &Folder) -> Result<String> {
-    let source = places::source(folder);
+    let source = paths::source(folder);
     let kept = begin_with(lab, folder, &[(source.clone(), folder.skeleton.into())].into())?;
     forget_blank_start(lab, folder)?;
     Ok(format!("Restored {}; {kept}", source.display()))
@@ -89,7 +92,7 @@ fn reset_service(lab: &Lab, folder: &Folder, language: Language) -> Result<Strin
     for file in untouched(&lab.root, folder).unwrap_or_default() {
         fs::remove_file(lab.root.join(file))?;
     }
-    let (home, files) = (places::home(folder), folder.shop_skeleton(language).into_iter());
+    let (home, files) = (paths::home(folder), folder.shop_skeleton(language).into_iter());
     let kept = begin_with(lab, folder, &files.map(|it| (home.join(it.0), it.1.into())).collect())?;
     lab.show_work_to_git();
     Ok(format!("Reset {} to the skeleton; {kept}", home.join(language.main()).display()))
@@ -101,8 +104,8 @@ fn switch_untouched(lab: &Lab, language: Language) -> Result<String> {
         if untouched(&lab.root, folder).is_some() {
             reset_service(lab, folder, language)?;
         }
-        let (name, main) = (folder.name, places::main(&lab.root, folder));
-        let has_stayed = places::language(&lab.root, folder) != language;
+        let (name, main) = (folder.name, paths::main(&lab.root, folder));
+        let has_stayed = paths::language(&lab.root, folder) != language;
         let why = if has_stayed { "  kept because you modified it" } else { "" };
         Ok(format!("  {name:<15}{}{why}\n", main.display()))
     };
@@ -112,14 +115,14 @@ fn switch_untouched(lab: &Lab, language: Language) -> Result<String> {
 /// Starts an exercise with nothing but the signatures of the handlers.
 pub(super) fn blank_page(lab: &mut Lab, folder: &Folder) -> Result<String> {
     let page = match folder.kind.package {
-        Package::Exercises => blank::page(folder),
+        Package::Exercises => blank_page::page(folder),
         Package::Shop => None,
         Package::Store => {
             bail!("--blank does not apply to the {STORE}, whose skeleton is already blank")
         }
     };
     let page = page.context("this exercise does not support --blank")?;
-    let source = places::source(folder);
+    let source = paths::source(folder);
     let kept = begin_with(lab, folder, &[(source.clone(), page.into())].into())?;
     lab.state.blank_starts.insert(folder.name.into());
     lab.save()?;
@@ -149,11 +152,11 @@ fn carry(lab: &mut Lab, folder: &Folder) -> Result<String> {
     if !lab.has(earlier, Medal::Correct) {
         bail!("{} builds on {}, which you have not solved yet", folder.name, earlier.name);
     }
-    let (from, to) = (places::source(earlier), places::source(folder));
+    let (from, to) = (paths::source(earlier), paths::source(folder));
     let mut own = lab.snapshot(earlier).files;
     let main = own.remove(&from).with_context(|| format!("failed to read {}", from.display()))?;
     let moved = |(file, content): (PathBuf, Vec<u8>)| {
-        Some((places::home(folder).join(file.strip_prefix(places::home(earlier)).ok()?), content))
+        Some((paths::home(folder).join(file.strip_prefix(paths::home(earlier)).ok()?), content))
     };
     let mut files: BTreeMap<_, _> = own.into_iter().filter_map(moved).collect();
     files.insert(to.clone(), main);
@@ -172,7 +175,7 @@ fn carry(lab: &mut Lab, folder: &Folder) -> Result<String> {
 /// Makes these files the program of an exercise. The earlier ones all get the same number after
 /// their names. Returns a sentence that says so.
 fn begin_with(lab: &Lab, folder: &Folder, files: &BTreeMap<PathBuf, Vec<u8>>) -> Result<String> {
-    let (root, home) = (&lab.root, places::home(folder));
+    let (root, home) = (&lab.root, paths::home(folder));
     let snapshot = lab.snapshot(folder);
     let mut old: Vec<PathBuf> = snapshot.files.keys().cloned().collect();
     // Other exercises may use what is behind a link to a folder.
@@ -192,8 +195,8 @@ fn begin_with(lab: &Lab, folder: &Folder, files: &BTreeMap<PathBuf, Vec<u8>>) ->
         fs::rename(root.join(file), root.join(copy(file, number)))
             .with_context(|| format!("failed to back up {}", file.display()))?;
     }
-    files.iter().try_for_each(|(file, content)| places::write(&root.join(file), content))?;
-    journal::forget(root, folder);
+    files.iter().try_for_each(|(file, content)| paths::write(&root.join(file), content))?;
+    repairs::forget(root, folder);
     Ok(match &old[..] {
         [] => "there was no earlier version\n".into(),
         [file] => format!("your version is in {}\n", copy(file, number).display()),

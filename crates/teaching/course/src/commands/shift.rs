@@ -24,7 +24,7 @@ mod journal;
 mod lasting_fix;
 mod medal;
 mod outage;
-mod progress;
+mod progress_line;
 mod prompt;
 mod questions;
 mod scenario;

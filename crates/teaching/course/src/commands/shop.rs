@@ -12,7 +12,7 @@ mod grade;
 mod incident;
 mod screen;
 mod search;
-mod test;
+mod system_test;
 
 pub(super) use build::{install_packages, missing_shift_tool};
 pub(super) use incident::{Dashboard, Monitor, Runner};

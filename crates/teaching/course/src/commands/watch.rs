@@ -7,14 +7,15 @@
 //!             editors that save by renaming, with network drives and with containers. Without a
 //!             terminal there are no keys, and each verdict is printed when it is ready. The last
 //!             line shows what the learner can do next.
-//! READ NEXT   watch/keys.rs → watch/view.rs → watch/steps.rs
+//! READ NEXT   watch/keys.rs → watch/view.rs → watch/stepper.rs
 
 mod background;
 mod keys;
 mod lines;
 mod list;
-mod onward;
-mod steps;
+mod next_stop;
+mod prebuild;
+mod stepper;
 mod task;
 mod view;
 
@@ -34,28 +35,27 @@ use splitbrain_search::write_out;
 use splitbrain_sim::Choice;
 use splitbrain_term::Interrupt;
 
-use super::build::dependencies;
-use super::edition::Edition;
-use super::exam::{Exam, Examined};
-use super::fold::fold;
-use super::lab::{Lab, Record};
-use super::outcome::{Outcome, Step};
-use super::rerun::Rerun;
+use super::grading::build::dependencies;
+use super::grading::exam::{Exam, Examined};
+use super::grading::outcome::{Outcome, Step};
+use super::grading::rerun::Rerun;
+use super::grading::scratch;
+use super::lab::edition::Edition;
+use super::lab::snapshot::{Snapshot, Version};
+use super::lab::{Lab, Record, paths, solutions};
+use super::progress::overview;
+use super::progress::route::Route;
 use super::reset::{blank_page, reset_exercise};
-use super::route::Route;
-use super::snapshot::{Snapshot, Version};
-use super::store_servers::milestone;
-use super::{
-    desk, give_hints, note, overview, page_columns, pages, places, prebuild, solutions, style,
-    text_and_status,
-};
+use super::serve::store::milestone;
+use super::wrap::fold;
+use super::{give_hints, note, page_columns, style, terminal_pages, text_and_status};
 use crate::folder::Folder;
 use crate::learning_path::Stop;
 use crate::project::{Files, lessons};
 use background::{Background, Status};
 use keys::{Key, Keyboard, Size};
 use list::List;
-use steps::Steps;
+use stepper::Steps;
 use view::{Next, Text, View};
 
 /// An event for the loop.
@@ -84,7 +84,7 @@ pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> 
     lab.remember_as_own();
     let folder = lab.named(name)?;
     lab.state.current = folder.name.into();
-    let not_kept = lab.save().err().map(|why| pages::not_kept(&why));
+    let not_kept = lab.save().err().map(|why| terminal_pages::not_kept(&why));
     std::env::set_current_dir(&lab.root).context("failed to change to the lab directory")?;
     let (sender, receiver) = channel();
     let keyboard = Keyboard::open(sender.clone());
@@ -126,10 +126,10 @@ pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> 
     // The job may be waiting for a background build, so that has to stop first.
     watch.background = None;
     watch.end(&receiver);
-    desk::clear();
+    scratch::clear();
     match watch.leaving_for {
-        Some(Stop::Shift(_)) => onward::start_shift(&executable?),
-        Some(Stop::Analysis) => onward::start_analysis(),
+        Some(Stop::Shift(_)) => next_stop::start_shift(&executable?),
+        Some(Stop::Analysis) => next_stop::start_analysis(),
         Some(Stop::Lesson(_)) | None => ended,
     }
 }
@@ -257,7 +257,7 @@ impl Watch {
     /// main file, it may be missing.
     fn is_saved(&self) -> bool {
         let root = &self.lab.root;
-        !self.seen.is_current() && root.join(places::main(root, self.folder)).exists()
+        !self.seen.is_current() && root.join(paths::main(root, self.folder)).exists()
     }
 
     /// Whether the verdict is about an earlier version of the program.
@@ -343,7 +343,8 @@ impl Watch {
 
     /// The current step, and whether the verdict above is about an earlier version of the file.
     fn doing_text(&self, name: &str, step: Step) -> String {
-        pages::step(name, step) + if self.is_old() { "  (above: previous version)" } else { "" }
+        terminal_pages::step(name, step)
+            + if self.is_old() { "  (above: previous version)" } else { "" }
     }
 
     /// Records the result of an exercise that was graded again. Lost medals are removed.
@@ -376,7 +377,7 @@ impl Watch {
             saved.state.current = self.folder.name.into();
             self.lab = saved;
         }
-        self.not_kept = change(&mut self.lab).err().map(|why| pages::not_kept(&why));
+        self.not_kept = change(&mut self.lab).err().map(|why| terminal_pages::not_kept(&why));
     }
 
     /// Draws the whole screen.
@@ -408,7 +409,9 @@ impl Watch {
             None if self.is_preparing() => task::details(self.folder, &self.seen) + "\n",
             None => format!("{}: not tested yet\n", self.folder.name),
             // The hint is left out, because `h` shows it.
-            Some(Outcome::Refused(refused)) if self.keyboard.is_some() => pages::refused(refused),
+            Some(Outcome::Refused(refused)) if self.keyboard.is_some() => {
+                terminal_pages::refused(refused)
+            }
             Some(outcome) => text_and_status(outcome).0,
         };
         text + self.not_kept.as_deref().unwrap_or_default()
@@ -431,7 +434,7 @@ impl Watch {
         let has_run =
             self.outcome.as_ref().and_then(Outcome::grades).is_some_and(|it| it.run.is_some());
         let replay = if has_run {
-            super::shop_texts::replay(self.folder, self.lab.tried(self.folder).seed)
+            super::lab::shop_instructions::replay(self.folder, self.lab.tried(self.folder).seed)
         } else {
             String::new()
         };
@@ -466,7 +469,7 @@ impl Watch {
             return String::new();
         }
         let next = if self.lab.is_done(self.folder) {
-            onward::invitation(&self.lab, self.folder, self.next())
+            next_stop::invitation(&self.lab, self.folder, self.next())
         } else {
             "You need that medal to unlock the next step.".into()
         };
@@ -478,7 +481,7 @@ impl Watch {
         if !self.lab.sees_solution(self.folder) {
             return format!("  {now}. {next}\n");
         }
-        let ours = places::solution(self.folder);
+        let ours = paths::solution(self.folder);
         format!("  Our solution: {} (press d to compare)\n  {now}. {next}\n", ours.display())
     }
 
@@ -501,7 +504,7 @@ impl Watch {
         }
         match &self.outcome {
             Some(Outcome::Refused(refused)) => {
-                keys.extend(pages::compiler_hint(refused).map(|_| "h:hint"));
+                keys.extend(terminal_pages::compiler_hint(refused).map(|_| "h:hint"));
                 keys.extend((refused.errors.len() > 1).then_some("e:errors"));
             }
             Some(Outcome::Graded(graded)) if graded.run.is_some() => {
@@ -575,7 +578,7 @@ impl Watch {
             Key::Char('m') if self.can_prove() => {
                 return self.start(Asked::Proof).map(|()| true);
             }
-            Key::Char('m') => self.below = pages::no_proof(self.outcome.as_ref()),
+            Key::Char('m') => self.below = terminal_pages::no_proof(self.outcome.as_ref()),
             Key::Char('c') => return self.start(Asked::All).map(|()| true),
             Key::Char('x') => self.unconfirmed = Some(key),
             Key::Char('n') => match self.next() {
@@ -628,9 +631,10 @@ impl Watch {
         let (title, text) = match letter {
             'h' => ("hints", self.next_hint()),
             't' => ("task", task::details(self.folder, &self.seen)),
-            'b' => {
-                ("planted bugs", pages::board(failing, &self.lab.tried(failing), page_columns()))
-            }
+            'b' => (
+                "planted bugs",
+                terminal_pages::board(failing, &self.lab.tried(failing), page_columns()),
+            ),
             'e' => match &self.outcome {
                 Some(Outcome::Refused(refused)) => ("errors", refused.errors.join("\n")),
                 Some(_) => ("errors", "there are no compiler errors\n".into()),
@@ -660,7 +664,7 @@ impl Watch {
                 ("view", format!("The report for this run{done}: {page}\n"))
             }
             'w' => ("what if", self.what_if(&kept()?)?),
-            '?' => ("keys", pages::keys(page_columns())),
+            '?' => ("keys", terminal_pages::keys(page_columns())),
             'd' => ("your solution (-) and ours (+)", self.difference()),
             _ => return Ok(String::new()),
         };
@@ -678,7 +682,7 @@ impl Watch {
     fn next_hint(&mut self) -> String {
         match &self.outcome {
             Some(Outcome::Refused(refused)) => {
-                return pages::compiler_hint(refused).unwrap_or_else(|| NO_HINT.into());
+                return terminal_pages::compiler_hint(refused).unwrap_or_else(|| NO_HINT.into());
             }
             Some(Outcome::Failed(_)) => return NO_HINT.into(),
             _ => {}
@@ -687,7 +691,7 @@ impl Watch {
         let failing = self.lab.failing(self.folder);
         let given = self.lab.tried(failing).hints;
         let last = if self.hint == 0 { given } else { self.hint.min(given) };
-        self.hint = last % pages::HINTS + 1;
+        self.hint = last % terminal_pages::HINTS + 1;
         give_hints(&mut self.lab, failing, self.hint..=self.hint)
     }
 
@@ -727,11 +731,11 @@ impl Watch {
         write_out("\r\x1b[2Krerunning with one fault removed at a time ...")?;
         let tried = Rerun::new(&self.lab, self.folder)?.what_if(kept)?;
         let finding = kept.findings.first().map_or("", |finding| &finding.id);
-        Ok(pages::what_if(&tried, finding, kept.faults_found, page_columns()))
+        Ok(terminal_pages::what_if(&tried, finding, kept.faults_found, page_columns()))
     }
 
     fn difference(&self) -> String {
-        let (stage, home) = (self.folder.stage(), places::home(self.folder));
+        let (stage, home) = (self.folder.stage(), paths::home(self.folder));
         if !self.lab.sees_solution(self.folder) {
             let when = self.folder.kind.texts.solution_unlocks;
             return format!("you can see our solution once {when}\n");
@@ -744,10 +748,10 @@ impl Watch {
         let files = self.seen.files.keys();
         let yours: Files =
             files.filter_map(|it| Some((name(it)?, self.seen.text(it).into()))).collect();
-        let language = places::language(&self.lab.root, self.folder);
+        let language = paths::language(&self.lab.root, self.folder);
         let edition = Edition::of(&self.seen, self.folder);
         let ours = solutions::reference(self.folder, language, edition);
-        pages::difference(&yours, &ours, self.style)
+        terminal_pages::difference(&yours, &ours, self.style)
     }
 
     fn next(&self) -> Option<Stop> {

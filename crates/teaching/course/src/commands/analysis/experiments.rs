@@ -17,7 +17,7 @@ use splitbrain_builder::process::{self, Lines, Patience};
 use super::packages::Packages;
 use super::settings::{GUIDED, Settings};
 use super::sources::{BUG_REPORT, Sources};
-use crate::commands::foreign::printable;
+use crate::commands::grading::foreign::printable;
 
 const SYSTEM: &str = "system.toml";
 /// The copy of the analysis in which the latest control experiment ran.
@@ -27,13 +27,13 @@ const SHRINK_RUNS: u32 = 30;
 
 /// What an analysis has established.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::commands) struct Conclusion {
-    pub(in crate::commands) name: String,
-    pub(in crate::commands) library: String,
-    pub(in crate::commands) version: String,
-    pub(in crate::commands) promise: String,
+pub(crate) struct Conclusion {
+    pub(crate) name: String,
+    pub(crate) library: String,
+    pub(crate) version: String,
+    pub(crate) promise: String,
     /// The finding's ID, unless the library passed.
-    pub(in crate::commands) finding: Option<String>,
+    pub(crate) finding: Option<String>,
     pub(super) fixed: Option<String>,
     pub(super) runs: u32,
     /// The hash of the test's files.

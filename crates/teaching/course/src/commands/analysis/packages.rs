@@ -10,8 +10,8 @@ use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_builder::workspace;
 
 use super::settings::{Registry, Settings};
-use crate::commands::foreign::printable;
-use crate::commands::outcome::last_lines;
+use crate::commands::grading::foreign::printable;
+use crate::commands::grading::outcome::last_lines;
 
 pub(super) struct Packages<'a> {
     pub(super) settings: &'a Settings,

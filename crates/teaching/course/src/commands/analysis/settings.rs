@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 pub(super) const FILE: &str = "analysis.toml";
 /// The name of the guided analysis.
-pub(in crate::commands) const GUIDED: &str = "redis-py";
+pub(crate) const GUIDED: &str = "redis-py";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]

@@ -8,10 +8,11 @@ use anyhow::{Result, ensure};
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag, TagEnd};
 use splitbrain_core::Fingerprint;
 
-use crate::commands::{foreign, places};
+use crate::commands::grading::foreign;
+use crate::commands::lab::paths;
 
-pub(in crate::commands) const WRITE_UP: &str = "README.md";
-pub(in crate::commands) const BUG_REPORT: &str = "bug-report.md";
+pub(crate) const WRITE_UP: &str = "README.md";
+pub(crate) const BUG_REPORT: &str = "bug-report.md";
 pub(super) const RESULT: &str = "result.json";
 
 const GENERATED: [&str; 4] = ["__pycache__", "node_modules", "target", RESULT];
@@ -51,7 +52,7 @@ impl Sources {
 
     pub(super) fn write(&self, root: &Path) -> Result<()> {
         for (path, (contents, permissions)) in &self.0 {
-            places::write(&root.join(path), contents)?;
+            paths::write(&root.join(path), contents)?;
             fs::set_permissions(root.join(path), permissions.clone())?;
         }
         Ok(())
@@ -68,7 +69,7 @@ impl Sources {
 }
 
 /// The content under a second-level heading, without code blocks.
-pub(in crate::commands) fn section_events<'a>(markdown: &'a str, heading: &str) -> Vec<Event<'a>> {
+pub(crate) fn section_events<'a>(markdown: &'a str, heading: &str) -> Vec<Event<'a>> {
     let (mut content, mut is_inside, mut events) = (Vec::new(), false, Parser::new(markdown));
     while let Some(event) = events.next() {
         match event {

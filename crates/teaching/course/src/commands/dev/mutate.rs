@@ -1,7 +1,7 @@
 //! `splitbrain dev mutate`: checks that an exercise notices a mistake in any line of its solution.
 //!
 //! PROBLEM     If a line can be wrong and no test notices it, a learner gets a medal for a mistake.
-//! IDEA        A slip is one small mistake in the solution (slips.rs). Each possible slip is graded
+//! IDEA        A slip is one small mistake in the solution (mutations.rs). Each possible slip is graded
 //!             like a learner's program, and must cost a medal. All slips are compiled into one
 //!             program, in one build.
 //! RULES       1. If a slip is not noticed, `course/<name>/unnoticed.toml` must list it, with the
@@ -26,9 +26,9 @@ use splitbrain_checkers::show::visible::shown;
 use splitbrain_search::grade::{Graded, Medal, Standing};
 use splitbrain_search::{write_err, write_out};
 
-use super::slips::{Slip, slips};
+use super::mutations::{Slip, slips};
 use super::sources;
-use crate::commands::manifest::package;
+use crate::commands::lab::manifest::package;
 use crate::folder::{Folder, exercises};
 
 /// The percentage of slips that must be noticed in the whole course.

@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use super::cause::Cause;
 use super::scenario::Scenario;
-use crate::commands::{fold, page_columns};
+use crate::commands::{page_columns, wrap};
 
 /// Each skill, with what a weak and a strong candidate do.
-pub(in crate::commands) const RUBRIC: [[&str; 3]; 5] = [
+pub(crate) const RUBRIC: [[&str; 3]; 5] = [
     [
         "Diagnosis",
         "changes settings or rolls back before looking at anything",
@@ -56,8 +56,8 @@ pub(super) fn answer_sheet(scenario: &Scenario) -> String {
     }
     text += "\nRubric: give 0, 1 or 2 points for each skill\n";
     for [skill, weak, strong] in RUBRIC {
-        text += &fold::row(skill, &format!("0: {weak}"), 17, page_columns());
-        text += &fold::row("", &format!("2: {strong}"), 17, page_columns());
+        text += &wrap::row(skill, &format!("0: {weak}"), 17, page_columns());
+        text += &wrap::row("", &format!("2: {strong}"), 17, page_columns());
     }
     text + &format!("\nBackground: splitbrain view {}\n", scenario.causes[0].lesson)
 }
@@ -81,5 +81,5 @@ fn solution(Cause { answers, actions, .. }: &Cause) -> String {
 }
 
 fn wrap(text: &str) -> String {
-    fold::fold(&format!("  {}\n", text.trim()), page_columns())
+    wrap::fold(&format!("  {}\n", text.trim()), page_columns())
 }

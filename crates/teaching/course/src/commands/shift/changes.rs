@@ -15,15 +15,15 @@ const CHANGING_WORDS: &str = "alter call copy create delete drop grant insert me
 /// With these options, curl sends data.
 const DATA_OPTIONS: [&str; 3] = ["-d", "--data", "--json"];
 
-pub(in crate::commands) struct ChangedFile {
-    pub(in crate::commands) name: String,
-    pub(in crate::commands) before: String,
-    pub(in crate::commands) after: String,
+pub(crate) struct ChangedFile {
+    pub(crate) name: String,
+    pub(crate) before: String,
+    pub(crate) after: String,
 }
 
 impl Shift {
     /// The files that are new or differ from the shop's original code.
-    pub(in crate::commands) fn changed_files(&self) -> Result<Vec<ChangedFile>> {
+    pub(crate) fn changed_files(&self) -> Result<Vec<ChangedFile>> {
         let Code(mut original) = self.scenario()?.starter()?;
         let Code(current) = Code::read(&self.directory)?;
         let files = current.into_iter().map(|(name, after)| {
@@ -34,7 +34,7 @@ impl Shift {
     }
 
     /// The actions that changed something, each with its time in milliseconds.
-    pub(in crate::commands) fn interventions(&self) -> Result<Vec<(u64, String)>> {
+    pub(crate) fn interventions(&self) -> Result<Vec<(u64, String)>> {
         let entries = self.journal()?.entries.into_iter();
         let changes = entries.filter(|entry| changes_something(&entry.action));
         Ok(changes.filter_map(|entry| Some((entry.at_ms, entry.label()?))).collect())

@@ -8,7 +8,7 @@ use splitbrain_core::Validity;
 use super::audit::Problem;
 use super::cause::{Cause, Condition, Drill};
 use super::scenario::Scenario;
-use crate::commands::{fold, page_columns};
+use crate::commands::{page_columns, wrap};
 
 const REST: &str = "The rest of the shop keeps working in every drill.";
 const SEARCH: &str = "A search with other faults and races finds no failure.";
@@ -106,7 +106,7 @@ fn row(state: Validity, text: &str) -> String {
         Validity::Invalid => "[✗]",
         Validity::Unknown => "[ ]",
     };
-    fold::row(mark, text, 7, page_columns())
+    wrap::row(mark, text, 7, page_columns())
 }
 
 #[cfg(test)]

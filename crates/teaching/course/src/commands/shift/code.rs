@@ -7,7 +7,8 @@ use std::path::Path;
 use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
 
-use crate::commands::{foreign, places};
+use crate::commands::grading::foreign;
+use crate::commands::lab::paths;
 
 const EXTENSIONS: [&str; 10] = ["rs", "js", "mjs", "cjs", "sql", "sh", "py", "lua", "csv", "txt"];
 const FILES_MAX: usize = 100;
@@ -50,7 +51,7 @@ impl Code {
 
     pub(super) fn write(&self, directory: &Path) -> Result<()> {
         fs::create_dir_all(directory)?;
-        self.0.iter().try_for_each(|(name, text)| places::write(&directory.join(name), text))
+        self.0.iter().try_for_each(|(name, text)| paths::write(&directory.join(name), text))
     }
 
     /// The names of the files that are new or modified.

@@ -17,14 +17,14 @@ use super::directory::{DIRECTORY, Shift, TIMELINE};
 use super::history::History;
 use super::medal::Medal;
 use super::outage::Outage;
-use super::progress::Progress;
+use super::progress_line::Progress;
 use super::prompt::{self, ServePages};
 use super::scenario::Scenario;
 use super::screens::{self, print};
 use super::seeds::{self, FIRST_VARIED, SEEDS};
 use super::workspace::{self, Workspace};
 use crate::commands::lab::Lab;
-use crate::commands::swap::{KEPT, move_all};
+use crate::commands::lab::backups::{KEPT, move_all};
 use crate::shop::Language;
 
 const SUBJECT: &str = "shift";
@@ -240,7 +240,7 @@ fn seed_here() -> Option<u64> {
 }
 
 /// The language of the learner's last shift, if there was one.
-pub(in crate::commands) fn usual_language(root: &Path) -> Result<Option<Language>> {
+pub(crate) fn usual_language(root: &Path) -> Result<Option<Language>> {
     let earlier = Shift::all(root).pop().and_then(|shift| shift.journal().ok());
     Ok(History::read(root)?.language.or(earlier.map(|journal| journal.language)))
 }

@@ -18,10 +18,10 @@ use splitbrain_core::Fingerprint;
 
 use super::cause::embedded;
 use super::code::Code;
-use super::progress::Progress;
-use crate::commands::foreign::printable;
-use crate::commands::outcome::last_lines;
-use crate::commands::places;
+use super::progress_line::Progress;
+use crate::commands::grading::foreign::printable;
+use crate::commands::grading::outcome::last_lines;
+use crate::commands::lab::paths;
 
 /// The name of the package, and of its program.
 const SHOP: &str = "shop";
@@ -59,13 +59,13 @@ pub(super) fn install(
 }
 
 /// The command that compiles the shop's libraries ahead of the first shift.
-pub(in crate::commands) fn prepare_build() -> Result<Command> {
+pub(crate) fn prepare_build() -> Result<Command> {
     let package = cache()?.join("libraries");
     // A program with the shop's name would replace one that another process has just built.
     for (name, text) in package_files("libraries")? {
-        places::write(&package.join(name), text)?;
+        paths::write(&package.join(name), text)?;
     }
-    places::write(&package.join("main.rs"), "fn main() {}\n")?;
+    paths::write(&package.join("main.rs"), "fn main() {}\n")?;
     cargo_build(&package)
 }
 
@@ -92,7 +92,7 @@ fn compile(code: &Code, stop: &AtomicBool) -> Result<Result<PathBuf, Rejection>>
     _ = fs::remove_dir_all(&package);
     code.write(&package)?;
     for (name, text) in package_files(SHOP)? {
-        places::write(&package.join(name), text)?;
+        paths::write(&package.join(name), text)?;
     }
 
     let progress = Progress::new("Compiling the shop");

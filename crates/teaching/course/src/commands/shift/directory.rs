@@ -13,7 +13,8 @@ use super::history::Assistance;
 use super::journal::Journal;
 use super::scenario::Scenario;
 use super::seeds::{SEEDS, is_varied};
-use crate::commands::{foreign, places};
+use crate::commands::grading::foreign;
+use crate::commands::lab::paths;
 use crate::shop::Language;
 
 pub(super) const DIRECTORY: &str = "shifts";
@@ -27,51 +28,51 @@ pub(super) const REPAIRED: &str = "repaired";
 pub(super) const FIXED: &str = "fixed";
 pub(super) const MEDALS: [&str; 4] = [DIAGNOSED, MITIGATED, REPAIRED, FIXED];
 
-pub(in crate::commands) struct Shift {
-    pub(in crate::commands) seed: u64,
-    pub(in crate::commands) directory: PathBuf,
+pub(crate) struct Shift {
+    pub(crate) seed: u64,
+    pub(crate) directory: PathBuf,
     /// The lab directory.
     pub(super) root: PathBuf,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::commands) struct ShiftResult {
-    pub(in crate::commands) seed: u64,
+pub(crate) struct ShiftResult {
+    pub(crate) seed: u64,
     /// A hash of the journal and the code.
-    pub(in crate::commands) files: String,
+    pub(crate) files: String,
     /// The alert that started the shift.
-    pub(in crate::commands) page: String,
-    pub(in crate::commands) cause: String,
+    pub(crate) page: String,
+    pub(crate) cause: String,
     /// Each count is `None` if its audit was inconclusive.
-    pub(in crate::commands) harmed: Option<u64>,
-    pub(in crate::commands) harmed_without_action: Option<u64>,
+    pub(crate) harmed: Option<u64>,
+    pub(crate) harmed_without_action: Option<u64>,
     /// The simulated time from the page to `end`.
-    pub(in crate::commands) duration_ms: u64,
-    pub(in crate::commands) mitigated: bool,
-    pub(in crate::commands) repaired: bool,
-    pub(in crate::commands) fixed: bool,
-    pub(in crate::commands) assistance: Assistance,
+    pub(crate) duration_ms: u64,
+    pub(crate) mitigated: bool,
+    pub(crate) repaired: bool,
+    pub(crate) fixed: bool,
+    pub(crate) assistance: Assistance,
     #[serde(default = "first_language")]
-    pub(in crate::commands) language: Language,
+    pub(crate) language: Language,
     /// It is `None` if the shift doesn't ask for a diagnosis.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(in crate::commands) diagnosed: Option<bool>,
+    pub(crate) diagnosed: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(in crate::commands) diagnosis: Option<StatedDiagnosis>,
+    pub(crate) diagnosis: Option<StatedDiagnosis>,
     #[serde(default)]
-    pub(in crate::commands) paged_ms: u64,
+    pub(crate) paged_ms: u64,
     /// How many customers had been harmed by each second, up to the last of them.
     #[serde(default)]
-    pub(in crate::commands) harm_by_second: Vec<u64>,
+    pub(crate) harm_by_second: Vec<u64>,
     #[serde(default)]
-    pub(in crate::commands) harm_by_second_without_action: Vec<u64>,
+    pub(crate) harm_by_second_without_action: Vec<u64>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(in crate::commands) struct StatedDiagnosis {
-    pub(in crate::commands) causes: Vec<String>,
+pub(crate) struct StatedDiagnosis {
+    pub(crate) causes: Vec<String>,
     /// The commands that the learner pointed to.
-    pub(in crate::commands) evidence: Vec<String>,
+    pub(crate) evidence: Vec<String>,
 }
 
 /// A result without a language dates from when there was only one.
@@ -80,12 +81,12 @@ const fn first_language() -> Language {
 }
 
 impl Shift {
-    pub(in crate::commands) fn at(root: &Path, seed: u64) -> Self {
+    pub(crate) fn at(root: &Path, seed: u64) -> Self {
         Self { seed, directory: root.join(DIRECTORY).join(seed.to_string()), root: root.into() }
     }
 
     /// The shifts that were started, ordered by seed.
-    pub(in crate::commands) fn all(root: &Path) -> Vec<Self> {
+    pub(crate) fn all(root: &Path) -> Vec<Self> {
         let entries = fs::read_dir(root.join(DIRECTORY)).into_iter().flatten().flatten();
         let seeds = entries.filter_map(|it| it.file_name().to_str()?.parse().ok());
         let seeds = std::collections::BTreeSet::from_iter(seeds.filter(|it| SEEDS.contains(it)));
@@ -93,21 +94,21 @@ impl Shift {
     }
 
     /// Its directory, relative to the lab.
-    pub(in crate::commands) fn home(&self) -> PathBuf {
+    pub(crate) fn home(&self) -> PathBuf {
         Path::new(DIRECTORY).join(self.seed.to_string())
     }
 
-    pub(in crate::commands) fn is_ended(&self) -> bool {
+    pub(crate) fn is_ended(&self) -> bool {
         self.journal().is_ok_and(|it| it.assistance().is_some())
     }
 
     /// The last result, if neither the journal nor the code has changed since.
-    pub(in crate::commands) fn graded(&self) -> Option<ShiftResult> {
+    pub(crate) fn graded(&self) -> Option<ShiftResult> {
         self.last_result().filter(|it| self.check_unchanged(it).is_ok())
     }
 
     /// A character for each medal, as in the legend of `progress`.
-    pub(in crate::commands) fn stars(&self) -> String {
+    pub(crate) fn stars(&self) -> String {
         let won = self.last_result().map(|result| result.medals()).unwrap_or_default();
         let is_up_to_date = self.graded().is_some();
         let star = |medal: &&str| match won.contains(medal) {
@@ -121,7 +122,7 @@ impl Shift {
     }
 
     /// Checks the parts of a claim that don't require running anything.
-    pub(in crate::commands) fn check_unchanged(&self, claim: &ShiftResult) -> Result<()> {
+    pub(crate) fn check_unchanged(&self, claim: &ShiftResult) -> Result<()> {
         let journal = self.journal()?;
         ensure!(
             claim.seed == self.seed && claim.files == hash(&journal, &Code::read(&self.directory)?),
@@ -186,17 +187,17 @@ impl Shift {
 
     pub(super) fn write_new(&self, name: &str, text: &str) -> Result<()> {
         let file = self.directory.join(name);
-        if file.symlink_metadata().is_ok() { Ok(()) } else { places::write(&file, text) }
+        if file.symlink_metadata().is_ok() { Ok(()) } else { paths::write(&file, text) }
     }
 }
 
 impl ShiftResult {
-    pub(in crate::commands) fn medals(&self) -> Vec<&'static str> {
+    pub(crate) fn medals(&self) -> Vec<&'static str> {
         let won = [self.diagnosed == Some(true), self.mitigated, self.repaired, self.fixed];
         MEDALS.into_iter().zip(won).filter_map(|(name, is_won)| is_won.then_some(name)).collect()
     }
 
-    pub(in crate::commands) fn medals_available(&self) -> usize {
+    pub(crate) fn medals_available(&self) -> usize {
         MEDALS.len() - usize::from(self.diagnosed.is_none())
     }
 }

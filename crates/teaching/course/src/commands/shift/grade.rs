@@ -22,11 +22,11 @@ use super::history::History;
 use super::journal::{Entry, Journal};
 use super::medal::Medal;
 use super::outage::Outage;
-use super::progress::Progress;
+use super::progress_line::Progress;
 use super::workspace::Workspace;
 use super::{consent, lasting_fix, screens};
+use crate::commands::lab::{paths, postmortem};
 use crate::commands::shop::Monitor;
-use crate::commands::{places, postmortem};
 
 const REPLAYING: &str = "Replaying the shift";
 const BASELINE: &str = "Running the same outage with nobody on call";
@@ -36,21 +36,21 @@ const TOLERANCE_PERCENT: u64 = 10;
 
 impl Shift {
     /// Whether a result differs from the one that this computer gave the same files.
-    pub(in crate::commands) fn is_edited(&self, result: &ShiftResult) -> bool {
+    pub(crate) fn is_edited(&self, result: &ShiftResult) -> bool {
         let copy = consent::cache(self).ok().and_then(|it| fs::read(it.join(RESULT)).ok());
         let copy = copy.and_then(|it| serde_json::from_slice::<ShiftResult>(&it).ok());
         copy.is_some_and(|it| it.files == result.files && it != *result)
     }
 
     /// Grades every medal, and saves the result.
-    pub(in crate::commands) fn grade(&self, stop: &AtomicBool) -> Result<ShiftResult> {
+    pub(crate) fn grade(&self, stop: &AtomicBool) -> Result<ShiftResult> {
         Ok(self.check(stop)?.0)
     }
 
     /// Repeats the shift in the empty directory `scratch`. This runs the journal's shell commands,
     /// so the caller must have the user's consent. Returns the verdict on the claim and its reason,
     /// or an error if the shift cannot run here.
-    pub(in crate::commands) fn verify(
+    pub(crate) fn verify(
         &self,
         claim: &ShiftResult,
         is_same_version: bool,
@@ -160,8 +160,8 @@ impl Shift {
 
     fn save_result(&self, result: &ShiftResult) -> Result<()> {
         let json = serde_json::to_string_pretty(result)? + "\n";
-        places::write(&consent::cache(self)?.join(RESULT), &json)?;
-        places::write(&self.directory.join(RESULT), json)
+        paths::write(&consent::cache(self)?.join(RESULT), &json)?;
+        paths::write(&self.directory.join(RESULT), json)
     }
 
     /// Runs the audits that are not cached, and writes the files for the post-mortem.
@@ -199,7 +199,7 @@ impl Shift {
         }
         History::update(&self.root, |it| it.record(self.seed).ended = true)?;
         let timeline = screens::timeline_file(&workspace.scenario, journal, &comparison);
-        places::write(&self.directory.join(TIMELINE), timeline)?;
+        paths::write(&self.directory.join(TIMELINE), timeline)?;
         self.write_new(postmortem::FILE, &postmortem::shift_template()).map(|()| comparison)
     }
 
@@ -222,7 +222,7 @@ impl Shift {
         if audit.totals().is_err() {
             return Ok(());
         }
-        places::write(&self.audit_file(journal)?, serde_json::to_string(audit)?)
+        paths::write(&self.audit_file(journal)?, serde_json::to_string(audit)?)
     }
 
     fn audit_file(&self, journal: &Journal) -> Result<PathBuf> {

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::show::visible::plural;
 
 use super::seeds;
-use crate::commands::{foreign, places};
+use crate::commands::grading::foreign;
+use crate::commands::lab::paths;
 use crate::shop::Language;
 
 const FILE: &str = "shifts/history.json";
@@ -38,14 +39,14 @@ pub(super) struct Record {
 /// The help that a learner had. It comes from their own files, so nobody can verify it.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(default)]
-pub(in crate::commands) struct Assistance {
-    pub(in crate::commands) attempt: u32,
-    pub(in crate::commands) hints: usize,
+pub(crate) struct Assistance {
+    pub(crate) attempt: u32,
+    pub(crate) hints: usize,
     /// Whether they saw the answer sheet before the shift ended.
-    pub(in crate::commands) saw_answers: bool,
-    pub(in crate::commands) saw_answers_before_fix: bool,
+    pub(crate) saw_answers: bool,
+    pub(crate) saw_answers_before_fix: bool,
     /// Whether another seed had already shown them this cause.
-    pub(in crate::commands) knew_cause: bool,
+    pub(crate) knew_cause: bool,
 }
 
 impl History {
@@ -66,7 +67,7 @@ impl History {
         let new = root.join(FILE).with_extension("new");
         // In someone else's lab, this could be a link to any file.
         _ = fs::remove_file(&new);
-        places::write(&new, serde_json::to_string_pretty(&history)? + "\n")?;
+        paths::write(&new, serde_json::to_string_pretty(&history)? + "\n")?;
         fs::rename(new, root.join(FILE))?;
         Ok(result)
     }

@@ -13,7 +13,7 @@ use super::checklist::{Checklist, NumberedDrill};
 use super::code::Code;
 use super::directory::Shift;
 use super::outage::Outage;
-use super::progress::Progress;
+use super::progress_line::Progress;
 use super::workspace::{Trial, Workspace};
 use crate::commands::shop::{Failure, Search, SearchResult};
 use crate::shop::Language;

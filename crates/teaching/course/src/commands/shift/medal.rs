@@ -7,7 +7,7 @@ use super::diagnosis;
 use super::directory::{DIAGNOSED, MITIGATED, REPAIRED};
 use super::journal::Journal;
 use super::scenario::Scenario;
-use crate::commands::{fold, page_columns};
+use crate::commands::{page_columns, wrap};
 
 pub(super) struct Medal {
     pub(super) name: &'static str,
@@ -40,6 +40,6 @@ impl Medal {
         };
         let mut label = format!("{mark} {}", self.name);
         let lines = self.grade.reason.lines();
-        lines.map(|line| fold::row(&std::mem::take(&mut label), line, 15, page_columns())).collect()
+        lines.map(|line| wrap::row(&std::mem::take(&mut label), line, 15, page_columns())).collect()
     }
 }

@@ -16,12 +16,12 @@ use super::code::Code;
 use super::compiler::Rejection;
 use super::diagnosis::{clues_in, looks_at_the_shop};
 use super::journal::{Action, Entry};
-use super::progress::{Progress, clock};
+use super::progress_line::{Progress, clock};
 use super::simulation::Simulation;
 use super::workspace::{Trial, Workspace};
-use crate::commands::foreign::printable;
+use crate::commands::grading::foreign::printable;
+use crate::commands::lab::shop_files::SYSTEM;
 use crate::commands::shop::Monitor;
-use crate::commands::shop_files::SYSTEM;
 
 /// The time that passes before a shell command, restart, deploy, rollback or failover.
 const ACTION_COST_MS: u64 = 500;

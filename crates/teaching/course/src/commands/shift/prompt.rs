@@ -19,7 +19,7 @@ use super::history::History;
 use super::input::{Input, Line};
 use super::journal::{Action, Entry, Journal, TEXT_BYTES_MAX};
 use super::outage::Outage;
-use super::progress::{Progress, clock};
+use super::progress_line::{Progress, clock};
 use super::questions::{self, Answer};
 use super::scenario::Scenario;
 use super::screens::{self, print};

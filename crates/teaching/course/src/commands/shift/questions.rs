@@ -10,7 +10,7 @@ use splitbrain_search::write_out;
 use super::diagnosis::{CAUSES_MAX, Diagnosis, EVIDENCE_MAX};
 use super::input::{Input, Line};
 use super::journal::Journal;
-use super::progress::clock;
+use super::progress_line::clock;
 use super::scenario::Scenario;
 use super::screens::print;
 use crate::commands::page_columns;

@@ -13,12 +13,11 @@ use super::directory::{MEDALS, Shift, ShiftResult, TIMELINE};
 use super::journal::Journal;
 use super::medal::Medal;
 use super::outage::Outage;
-use super::progress::clock;
+use super::progress_line::clock;
 use super::scenario::Scenario;
 use super::seeds;
-use crate::commands::paths::GO_ON_CALL;
-use crate::commands::postmortem::{self, FILE as POSTMORTEM};
-use crate::commands::{fold, page_columns};
+use crate::commands::lab::postmortem::{self, FILE as POSTMORTEM};
+use crate::commands::{page_columns, wrap};
 
 pub(super) const DIVERGED: &str = "warning: this run differs from the recorded one. That can happen \
     on another computer, or after you upgrade splitbrain, Node.js, PostgreSQL or Redis.\n";
@@ -28,15 +27,15 @@ const ACTIONS_SHOWN: usize = 5;
 const ALERTS_SHOWN: usize = 2;
 
 /// One line for `list`.
-pub(in crate::commands) fn invitation(root: &Path) -> String {
+pub(crate) fn invitation(root: &Path) -> String {
     match Shift::all(root).iter().find(|it| !it.is_ended()) {
         Some(shift) => format!("To resume your on-call shift, run: {}\n", shift.command("watch")),
-        None => GO_ON_CALL.into(),
+        None => "To go on call for a live outage (1 hour), run: splitbrain watch shift\n".into(),
     }
 }
 
 /// The rows for `progress`, followed by a note that explains them.
-pub(in crate::commands) fn overview(root: &Path) -> String {
+pub(crate) fn overview(root: &Path) -> String {
     let mut text = String::new();
     for shift in Shift::all(root) {
         let state = match shift.graded() {
@@ -51,7 +50,7 @@ pub(in crate::commands) fn overview(root: &Path) -> String {
 
 /// Prints prose, which is wrapped even if the output is piped.
 pub(super) fn print(text: &str) -> Result<()> {
-    Ok(write_out(&fold::fold(text, page_columns()))?)
+    Ok(write_out(&wrap::fold(text, page_columns()))?)
 }
 
 /// Formats Markdown for the terminal. Code is not wrapped, so that it can be pasted.
@@ -66,9 +65,9 @@ pub(super) fn plain_text(markdown: &str) -> String {
         } else if is_code {
             _ = writeln!(text, "  {line}");
         } else if let Some((name, description)) = cells {
-            text += &fold::row(&name.replace(" | ", " = "), description, 33, page_columns());
+            text += &wrap::row(&name.replace(" | ", " = "), description, 33, page_columns());
         } else {
-            text += &fold::fold(&(plain + "\n"), page_columns());
+            text += &wrap::fold(&(plain + "\n"), page_columns());
         }
     }
     text

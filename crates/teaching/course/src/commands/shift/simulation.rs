@@ -13,10 +13,10 @@ use anyhow::{Context, Error, Result, anyhow, bail};
 use serde_json::{Value, json};
 use splitbrain_process::Group;
 
-use super::progress::Progress;
+use super::progress_line::Progress;
 use super::workspace::Workspace;
-use crate::commands::foreign::printable;
-use crate::commands::places;
+use crate::commands::grading::foreign::printable;
+use crate::commands::lab::paths;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long the simulator may take to remove its temporary files.
@@ -41,7 +41,7 @@ impl Simulation {
     ) -> Result<Self> {
         let [scenario, log] = ["json", "log"].map(|it| workspace.directory.with_extension(it));
         let settings = json!({ "seed": workspace.scenario.seed, "faults": faults, "live": true });
-        places::write(&scenario, settings.to_string())?;
+        paths::write(&scenario, settings.to_string())?;
         let mut command = Command::new(std::env::current_exe()?);
         command.current_dir(workspace.root).arg("sim").arg(system);
         command.args(["--json", "--scenario"]).arg(&scenario);

@@ -13,13 +13,14 @@ use anyhow::{Context, Result, bail, ensure};
 use super::cause::embedded_files;
 use super::code::Code;
 use super::compiler::{self, Rejection};
-use super::progress::Progress;
+use super::progress_line::Progress;
 use super::scenario::Scenario;
-use crate::commands::foreign::printable;
-use crate::commands::outcome::Outcome;
+use crate::commands::grading::foreign::printable;
+use crate::commands::grading::outcome::Outcome;
+use crate::commands::lab::paths;
+use crate::commands::lab::shop_files::SYSTEM;
 use crate::commands::shop::{install_packages, missing_shift_tool};
-use crate::commands::shop_files::SYSTEM;
-use crate::commands::{places, text_and_status};
+use crate::commands::text_and_status;
 use crate::shop::Language;
 
 const DIRECTORY: &str = ".splitbrain/shifts";
@@ -68,13 +69,13 @@ impl<'a> Workspace<'a> {
                 .with_context(|| format!("failed to clear {}", self.directory.display()))?;
         }
         for (name, text) in self.test_files() {
-            places::write(&self.directory.join("test").join(name), text)?;
+            paths::write(&self.directory.join("test").join(name), text)?;
         }
         if let Some(Rejection(errors)) = self.release(code, &self.directory.join("service"))? {
             bail!("the shop doesn't compile:\n{errors}");
         }
         let file = self.directory.join(SYSTEM);
-        places::write(&file, self.fill_in(system, trial)).map(|()| file)
+        paths::write(&file, self.fill_in(system, trial)).map(|()| file)
     }
 
     fn fill_in(&self, system: &str, trial: Trial) -> String {
@@ -159,7 +160,7 @@ fn install_npm_packages(directory: &Path, stop: &AtomicBool) -> Result<Option<Ou
     for name in PACKAGE_FILES {
         let text = splitbrain_sources::text(&format!("demos/shop/express/{name}"));
         if fs::read_to_string(directory.join(name)).ok().as_deref() != text {
-            places::write(&directory.join(name), text.unwrap_or_default())?;
+            paths::write(&directory.join(name), text.unwrap_or_default())?;
         }
     }
     install_packages(directory, stop)

@@ -10,11 +10,11 @@ use anyhow::Result;
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_builder::workspace;
 
-use crate::commands::build::{Build, Built, install};
-use crate::commands::foreign::printable;
-use crate::commands::outcome::{Outcome, Refused, Step, last_lines};
-use crate::commands::places;
-use crate::commands::shop_files::{Code, PROGRAMS, previous_release, write_test};
+use crate::commands::grading::build::{Build, Built, install};
+use crate::commands::grading::foreign::printable;
+use crate::commands::grading::outcome::{Outcome, Refused, Step, last_lines};
+use crate::commands::lab::paths;
+use crate::commands::lab::shop_files::{Code, PROGRAMS, previous_release, write_test};
 use crate::shop::{Language, SHOP};
 
 /// What the tests need besides the databases, which the system file names itself: a command, the
@@ -27,7 +27,7 @@ const NPM: [&str; 4] = ["npm", "npm", "npm", "node"];
 
 impl Build<'_> {
     /// Returns the system file that runs the service.
-    pub(in crate::commands) fn service(&self) -> Result<Built> {
+    pub(crate) fn service(&self) -> Result<Built> {
         self.service_from(Code::Current)
     }
 
@@ -40,7 +40,7 @@ impl Build<'_> {
             return Ok(Err(missing));
         }
         let system = write_test(self.root, self.folder, code)?;
-        let failed = match places::language(self.root, self.folder) {
+        let failed = match paths::language(self.root, self.folder) {
             Language::Rust => self.rust(code)?,
             Language::JavaScript => self.javascript(code)?,
         };
@@ -99,10 +99,7 @@ impl Build<'_> {
 }
 
 /// Installs the npm packages in a directory's lock file, unless that has been done.
-pub(in crate::commands) fn install_packages(
-    shop: &Path,
-    stop: &AtomicBool,
-) -> Result<Option<Outcome>> {
+pub(crate) fn install_packages(shop: &Path, stop: &AtomicBool) -> Result<Option<Outcome>> {
     let (lock, stamp) = (shop.join("package-lock.json"), shop.join("node_modules/.installed"));
     if fs::read(&lock).ok() == fs::read(&stamp).ok() {
         return Ok(None);
@@ -121,7 +118,7 @@ pub(in crate::commands) fn install_packages(
     Ok(failure)
 }
 
-pub(in crate::commands) fn missing_shift_tool(language: Language) -> Option<Outcome> {
+pub(crate) fn missing_shift_tool(language: Language) -> Option<Outcome> {
     let toolchain = if language == Language::Rust { CARGO } else { NODE };
     [toolchain, PYTHON, CURL].into_iter().find_map(missing)
 }

@@ -13,12 +13,12 @@ use splitbrain_search::runs;
 use splitbrain_sim::measures::{Amount, Reading};
 
 use super::screen::Screen;
-use super::test::{Calm, Found, Runs, Test, Told};
+use super::system_test::{Calm, Found, Runs, Test, Told};
 use crate::commands::columns;
-use crate::commands::foreign::printable;
-use crate::commands::judge::Job;
-use crate::commands::outcome::{NO_VERDICT, Outcome, Step};
-use crate::commands::shop_texts::NO_FAILURE;
+use crate::commands::grading::foreign::printable;
+use crate::commands::grading::job::Job;
+use crate::commands::grading::outcome::{NO_VERDICT, Outcome, Step};
+use crate::commands::lab::shop_instructions::NO_FAILURE;
 
 /// The finding of a check that has none of its own. The name of the check says more.
 const CHECK_FAILED: &str = "CHECK-FAILED";
@@ -40,7 +40,7 @@ struct Grading<'a> {
 
 impl Job<'_> {
     /// Grades the service of this system file. It is never confined.
-    pub(in crate::commands) fn run_shop(
+    pub(crate) fn run_shop(
         &self,
         system: &Path,
         stop: &AtomicBool,

@@ -14,7 +14,7 @@ mod run;
 mod telemetry;
 mod traces;
 
-pub(in crate::commands) use dashboard::Dashboard;
-pub(in crate::commands) use monitor::Monitor;
+pub(crate) use dashboard::Dashboard;
+pub(crate) use monitor::Monitor;
 pub use replay::{IncidentReplay, is_incident, replay_incident};
-pub(in crate::commands) use run::Runner;
+pub(crate) use run::Runner;

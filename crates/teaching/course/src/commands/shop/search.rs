@@ -9,19 +9,19 @@ use anyhow::Result;
 use serde_json::Value;
 use splitbrain_builder::process::{self, Lines, Patience};
 
-use crate::commands::foreign::printable;
+use crate::commands::grading::foreign::printable;
 
 /// Each run takes a few seconds, and the learner is waiting.
 const SHRINK: &str = "--shrink=4";
 
-pub(in crate::commands) struct Search<'a> {
-    pub(in crate::commands) root: &'a Path,
-    pub(in crate::commands) system: &'a Path,
-    pub(in crate::commands) stop: &'a AtomicBool,
+pub(crate) struct Search<'a> {
+    pub(crate) root: &'a Path,
+    pub(crate) system: &'a Path,
+    pub(crate) stop: &'a AtomicBool,
 }
 
 #[derive(PartialEq, Eq, Debug)]
-pub(in crate::commands) enum SearchResult {
+pub(crate) enum SearchResult {
     /// No check failed. The notes name the races that are tolerated or suspected.
     Passed(Vec<String>),
     Failed(Failure),
@@ -29,22 +29,18 @@ pub(in crate::commands) enum SearchResult {
 }
 
 #[derive(Default, PartialEq, Eq, Debug)]
-pub(in crate::commands) struct Failure {
+pub(crate) struct Failure {
     /// The name of the check that failed, or else the finding's ID.
-    pub(in crate::commands) name: String,
-    pub(in crate::commands) message: String,
-    pub(in crate::commands) timeline: Vec<String>,
+    pub(crate) name: String,
+    pub(crate) message: String,
+    pub(crate) timeline: Vec<String>,
     /// The directory of the saved run.
-    pub(in crate::commands) run: Option<String>,
+    pub(crate) run: Option<String>,
 }
 
 impl Search<'_> {
     /// Each stage is a line of arguments for `sim`. `on_stage` gets its index when it starts.
-    pub(in crate::commands) fn run(
-        &self,
-        stages: &[String],
-        on_stage: &dyn Fn(u64),
-    ) -> Result<SearchResult> {
+    pub(crate) fn run(&self, stages: &[String], on_stage: &dyn Fn(u64)) -> Result<SearchResult> {
         let mut notes = Vec::new();
         for (index, arguments) in (0..).zip(stages) {
             on_stage(index);

@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 use splitbrain_builder::process::{self, Lines, Patience};
 use splitbrain_builder::progress_of;
 
-use crate::commands::outcome::Step;
-use crate::commands::prebuild::Prebuild;
+use super::prebuild::Prebuild;
+use crate::commands::grading::outcome::Step;
 
 /// Setting this environment variable turns background builds off.
 const DISABLE: &str = "SPLITBRAIN_NO_BACKGROUND_BUILDS";

@@ -6,9 +6,9 @@ use splitbrain_report::Style;
 
 use super::keys::Size;
 use super::lines::{keys_of, strong};
-use crate::commands::fold::{first_words, fold};
 use crate::commands::lab::Lab;
-use crate::commands::overview;
+use crate::commands::progress::overview;
+use crate::commands::wrap::{first_words, fold};
 use crate::folder::Folder;
 use crate::learning_path::{Stop, position, stops};
 use crate::tracks::tracks;

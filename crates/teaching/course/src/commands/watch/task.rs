@@ -5,9 +5,9 @@ use std::path::Path;
 
 use splitbrain_checkers::show::visible::shown;
 
-use crate::commands::edition::Edition;
-use crate::commands::snapshot::Snapshot;
-use crate::commands::{places, starters};
+use crate::commands::lab::edition::Edition;
+use crate::commands::lab::snapshot::Snapshot;
+use crate::commands::lab::{paths, starters};
 use crate::folder::Folder;
 
 struct Todo<'a> {
@@ -44,7 +44,7 @@ pub(super) fn details(folder: &Folder, snapshot: &Snapshot) -> String {
     let section = sections.find_map(|it| it.strip_prefix(heading)?.strip_prefix('\n'));
     let section = section.unwrap_or(folder.readme).trim().replace("**", "");
     let section = Edition::of(snapshot, folder).translate(&section);
-    page += &starters::note(folder, snapshot.text(&places::source(folder)), &section);
+    page += &starters::note(folder, snapshot.text(&paths::source(folder)), &section);
     let page = format!("{page}\nFrom {}:\n\n{section}\n", folder.layout.instructions.display());
     page.trim_start().into()
 }
@@ -75,7 +75,7 @@ fn todos_in<'a>(file: &'a Path, code: &str, marker: &str) -> Vec<Todo<'a>> {
 mod tests {
     use super::*;
     use crate::commands::lab;
-    use crate::commands::snapshot::Links;
+    use crate::commands::lab::snapshot::Links;
 
     #[test]
     fn a_step_lists_only_its_own_todos() {

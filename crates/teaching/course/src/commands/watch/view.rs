@@ -4,7 +4,7 @@
 //! RULES       The keys are those of `less`, those of vi, and the arrows; `q` returns to the
 //!             verdict. A view fits any size of the terminal. The keys of the other views work in
 //!             each view, unless it uses them itself.
-//! READ NEXT   steps.rs
+//! READ NEXT   stepper.rs
 
 use std::fmt::Write as _;
 
@@ -14,9 +14,9 @@ use splitbrain_sim::Choice;
 use super::keys::{Key, Size};
 use super::lines::{keys_of, strong};
 use super::list::List;
-use super::steps::Steps;
-use crate::commands::fold::fold;
+use super::stepper::Steps;
 use crate::commands::lab::Lab;
+use crate::commands::wrap::fold;
 use crate::learning_path::Stop;
 
 /// A view that fills the screen.
@@ -132,8 +132,8 @@ impl Text {
 mod tests {
     use splitbrain_report::Colour;
 
-    use super::super::lines::cut;
     use super::*;
+    use crate::commands::watch::lines::cut;
 
     const SIZE: Size = Size { rows: 24, columns: 80 };
 

@@ -9,7 +9,7 @@ use crate::folder::Folder;
 use crate::incident::{Scenario, Suspect};
 
 #[derive(Default, Serialize)]
-pub(in crate::commands) struct Dashboard {
+pub(crate) struct Dashboard {
     pub(super) exercise: &'static str,
     pub(super) title: String,
     pub(super) scenario: String,
@@ -17,7 +17,7 @@ pub(in crate::commands) struct Dashboard {
     pub(super) is_original: bool,
     pub(super) suspects: Vec<Suspect>,
     pub(super) without: Vec<String>,
-    pub(in crate::commands) alerts: Vec<Alert>,
+    pub(crate) alerts: Vec<Alert>,
     pub(super) actions: Vec<Action>,
     pub(super) bar_us: u64,
     pub(super) charts: Vec<Chart>,
@@ -26,10 +26,10 @@ pub(in crate::commands) struct Dashboard {
 }
 
 #[derive(Clone, Serialize)]
-pub(in crate::commands) struct Alert {
+pub(crate) struct Alert {
     pub(super) at_us: u64,
-    pub(in crate::commands) check: String,
-    pub(in crate::commands) message: String,
+    pub(crate) check: String,
+    pub(crate) message: String,
 }
 
 /// Something that the learner did during a shift.

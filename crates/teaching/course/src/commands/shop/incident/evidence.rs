@@ -11,7 +11,7 @@ use splitbrain_runner::columns::COLUMNS;
 use super::dashboard::Dashboard;
 use super::metrics::Chart;
 use super::telemetry::Call;
-use crate::commands::places;
+use crate::commands::lab::paths;
 
 const BLOCKS: [char; 9] = ['·', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 /// With more alerts than this, the summary would not fit on the screen.
@@ -19,19 +19,19 @@ const ALERTS_SHOWN: usize = 2;
 const LINE_MAX: usize = 1_000;
 
 impl Dashboard {
-    pub(in crate::commands) const FILES: [&str; 5] =
+    pub(crate) const FILES: [&str; 5] =
         ["alerts.txt", "metrics.csv", "logs.txt", "traces.txt", "charts.svg"];
 
-    pub(in crate::commands) fn save(&self, directory: &Path) -> Result<()> {
+    pub(crate) fn save(&self, directory: &Path) -> Result<()> {
         let alerts = self.alerts.iter().map(|it| line(it.at_us, &it.check, &it.message));
         let logs = self.logs.iter().map(|it| line(it.at_us, &it.host, &it.text));
         let texts = [alerts.collect(), self.csv(), logs.collect(), self.trace_list(), self.svg()];
         let mut files = Self::FILES.into_iter().zip(texts);
-        files.try_for_each(|(name, text)| places::write(&directory.join(name), text))
+        files.try_for_each(|(name, text)| paths::write(&directory.join(name), text))
     }
 
     /// Such as `3 alerts; 2 of 80 requests failed`.
-    pub(in crate::commands) fn totals(&self) -> String {
+    pub(crate) fn totals(&self) -> String {
         let requests = || self.traces.iter().filter_map(|it| it.request.as_ref());
         format!(
             "{}; {} of {} failed",

@@ -11,13 +11,14 @@ use splitbrain_search::grade::{Attempts, Graded, Grader, Learner, Standing};
 use splitbrain_sim::measures::Reading;
 
 use super::run::{Run, Runner};
-use crate::commands::foreign::printable;
-use crate::commands::judge::Job;
-use crate::commands::outcome::{Outcome, Step};
+use crate::commands::columns;
+use crate::commands::grading::foreign::printable;
+use crate::commands::grading::job::Job;
+use crate::commands::grading::outcome::{Outcome, Step};
+use crate::commands::lab::postmortem;
+use crate::commands::lab::shop_files::{Code, SEARCH};
 use crate::commands::shop::screen::Screen;
 use crate::commands::shop::search::{Search, SearchResult};
-use crate::commands::shop_files::{Code, SEARCH};
-use crate::commands::{columns, postmortem};
 
 struct Grading<'a> {
     runner: Runner<'a>,
@@ -33,11 +34,7 @@ struct Grading<'a> {
 
 impl Job<'_> {
     /// Grades a service that has already been built.
-    pub(in crate::commands) fn run_incident(
-        &self,
-        stop: &AtomicBool,
-        tell: &(dyn Fn(Step) + Sync),
-    ) -> Outcome {
+    pub(crate) fn run_incident(&self, stop: &AtomicBool, tell: &(dyn Fn(Step) + Sync)) -> Outcome {
         let Self { lab, folder, ref exercise, prove, style, .. } = *self;
         let learner = &Learner { columns: columns().unwrap_or(COLUMNS), medals: lab.held(folder) };
         let grader = &Grader { exercise, learner, prove, threads: 1, shrink: 0, style };

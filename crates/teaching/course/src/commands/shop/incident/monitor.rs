@@ -20,7 +20,7 @@ use super::dashboard::{Action, Alert, Dashboard};
 use super::metrics::Metrics;
 use super::telemetry::{CUSTOMER, Call, LogLine, METRICS};
 use super::traces::Traces;
-use crate::commands::places;
+use crate::commands::lab::paths;
 
 /// Another company runs this machine, so only the shop's calls to it are visible.
 const PARTNER: &str = "partner";
@@ -30,7 +30,7 @@ const SAMPLE_VALID_US: u64 = 5_000_000;
 const SCALE_MIN: u64 = 5;
 
 #[derive(Default)]
-pub(in crate::commands) struct Monitor {
+pub(crate) struct Monitor {
     title: String,
     now_us: u64,
     has_ended: bool,
@@ -71,12 +71,12 @@ struct Machine {
 }
 
 impl Monitor {
-    pub(in crate::commands) fn new(title: &str) -> Self {
+    pub(crate) fn new(title: &str) -> Self {
         Self { title: title.into(), ..Self::default() }
     }
 
     /// Adds a live run's response to a `telemetry` request.
-    pub(in crate::commands) fn update(&mut self, response: Value) -> Result<()> {
+    pub(crate) fn update(&mut self, response: Value) -> Result<()> {
         let Batch { now_us, mut calls, logs, mut machines } =
             serde_json::from_value(response).context("failed to read the telemetry")?;
         machines.retain(|it| it.name != PARTNER);
@@ -105,28 +105,28 @@ impl Monitor {
         Ok(())
     }
 
-    pub(in crate::commands) fn alert(&mut self, at_us: u64, check: &str, message: &str) {
+    pub(crate) fn alert(&mut self, at_us: u64, check: &str, message: &str) {
         self.alerts.push(Alert { at_us, check: check.into(), message: message.into() });
     }
 
-    pub(in crate::commands) fn action(&mut self, at_us: u64, text: &str) {
+    pub(crate) fn action(&mut self, at_us: u64, text: &str) {
         self.actions.push(Action { at_us, text: text.into() });
     }
 
-    pub(in crate::commands) const fn end(&mut self) {
+    pub(crate) const fn end(&mut self) {
         self.has_ended = true;
     }
 
     /// A host's log lines with their times, even if the dashboard hides them.
-    pub(in crate::commands) fn lines_of(&self, host: &str) -> impl Iterator<Item = (u64, &str)> {
+    pub(crate) fn lines_of(&self, host: &str) -> impl Iterator<Item = (u64, &str)> {
         self.logs.iter().filter(move |it| it.host == host).map(|it| (it.at_us, &*it.text))
     }
 
     /// Updates the files that the viewer reads.
-    pub(in crate::commands) fn publish(&mut self, directory: &Path) -> Result<()> {
+    pub(crate) fn publish(&mut self, directory: &Path) -> Result<()> {
         let file = directory.join("updates.jsonl");
         if self.published.file != file || !file.is_file() {
-            places::write(&file, "")?;
+            paths::write(&file, "")?;
             let outdated_traces = (0..self.traces.all.len()).collect();
             self.published = Published { file, outdated_traces, ..Published::default() };
         }
@@ -141,12 +141,12 @@ impl Monitor {
             "machines": self.machines,
         });
         let draft = directory.join("dashboard.json.new");
-        places::write(&draft, overview.to_string())?;
+        paths::write(&draft, overview.to_string())?;
         fs::rename(draft, directory.join("dashboard.json")).context("failed to save the dashboard")
     }
 
     /// Copies everything so far.
-    pub(in crate::commands) fn dashboard(&self) -> Dashboard {
+    pub(crate) fn dashboard(&self) -> Dashboard {
         let logs = self.visible_logs(0).cloned().collect();
         Dashboard { traces: self.traces.all.clone(), logs, ..self.overview() }
     }

@@ -12,10 +12,10 @@ use splitbrain_term::Interrupt;
 
 use super::dashboard::Dashboard;
 use super::run::{Run, Runner};
-use crate::commands::lab::{self, Lab};
-use crate::commands::outcome::Step;
-use crate::commands::shop_files::Code;
-use crate::commands::{Meter, say, shop_texts};
+use crate::commands::grading::outcome::Step;
+use crate::commands::lab::shop_files::Code;
+use crate::commands::lab::{self, Lab, shop_instructions};
+use crate::commands::{Meter, say};
 use crate::folder::Folder;
 use crate::incident::Incident;
 use crate::shop::incidents;
@@ -131,9 +131,9 @@ fn next_step(lab: &Lab, folder: &Folder, index: usize, run: &Run) -> String {
             name.display()
         );
     }
-    if tried.seed == Some(index as u64) || shop_texts::drill(folder, tried.seed).is_none() {
+    if tried.seed == Some(index as u64) || shop_instructions::drill(folder, tried.seed).is_none() {
         return String::new();
     }
-    let command = shop_texts::replay_command(folder, tried.seed);
+    let command = shop_instructions::replay_command(folder, tried.seed);
     format!("\n  This replay didn't include the drill that failed last. To run it:\n  {command}\n")
 }

@@ -12,15 +12,15 @@ use splitbrain_search::runs;
 
 use super::dashboard::{Alert, Dashboard};
 use super::telemetry::Telemetry;
-use crate::commands::build::Build;
-use crate::commands::foreign::{Foreign, printable};
-use crate::commands::lab::Lab;
-use crate::commands::shop::test::{Found, Runs, Test};
-use crate::commands::shop_files::{Code, SYSTEM, untouched};
-use crate::commands::{places, text_and_status};
+use crate::commands::grading::build::Build;
+use crate::commands::grading::foreign::{Foreign, printable};
+use crate::commands::lab::shop_files::{Code, SYSTEM, untouched};
+use crate::commands::lab::{Lab, paths};
+use crate::commands::shop::system_test::{Found, Runs, Test};
+use crate::commands::text_and_status;
 use crate::folder::Folder;
 
-pub(in crate::commands) struct Runner<'a> {
+pub(crate) struct Runner<'a> {
     pub(super) root: &'a Path,
     pub(super) folder: &'static Folder,
     pub(super) code: Code,
@@ -47,7 +47,7 @@ struct Verdict {
 
 impl<'a> Runner<'a> {
     /// Builds the learner's service or the original one.
-    pub(in crate::commands) fn build(
+    pub(crate) fn build(
         lab: &'a Lab,
         folder: &'static Folder,
         code: Code,
@@ -63,7 +63,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Runs the incident itself, without keeping the run.
-    pub(in crate::commands) fn incident(&self) -> Result<Dashboard> {
+    pub(crate) fn incident(&self) -> Result<Dashboard> {
         let run = self.run(0, &[])?;
         self.discard(&run);
         Ok(run.dashboard)
@@ -99,7 +99,7 @@ impl<'a> Runner<'a> {
             "the test script did not finish; see {}/logs/customer.log",
             directory.display()
         );
-        places::write(&saved.join("dashboard.json"), serde_json::to_string(&dashboard)?)?;
+        paths::write(&saved.join("dashboard.json"), serde_json::to_string(&dashboard)?)?;
         Ok(Run { directory, telemetry, dashboard, is_real: test.is_real })
     }
 
@@ -107,7 +107,7 @@ impl<'a> Runner<'a> {
     pub(super) fn save_evidence(&self, Run { dashboard, .. }: &Run) -> Result<String> {
         let is_unchanged = dashboard.description.is_empty() && dashboard.without.is_empty();
         let name = if dashboard.is_original && is_unchanged { "incident" } else { "latest" };
-        let directory = places::home(self.folder).join("evidence").join(name);
+        let directory = paths::home(self.folder).join("evidence").join(name);
         dashboard.save(&self.root.join(&directory))?;
         Ok(format!("  Alerts, metrics, logs and traces: {}/\n", directory.display()))
     }
@@ -124,9 +124,9 @@ impl<'a> Runner<'a> {
         let system = fs::read_to_string(self.root.join(&home).join(SYSTEM))?;
         let suffix = String::from_iter(without.iter().map(|it| format!("-no-{it}")));
         let file = home.join(format!(".scenario-{name}{suffix}.toml"));
-        places::write(&self.root.join(&file), incident.system(&system, scenario, without))?;
+        paths::write(&self.root.join(&file), incident.system(&system, scenario, without))?;
         let faults = json!({ "seed": seed, "faults": scenario.faults_without(without) });
-        places::write(&self.root.join(file.with_extension("json")), faults.to_string())?;
+        paths::write(&self.root.join(file.with_extension("json")), faults.to_string())?;
         Ok(file)
     }
 }

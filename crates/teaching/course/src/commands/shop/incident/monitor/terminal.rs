@@ -24,7 +24,7 @@ const MARGIN: usize = 9;
 
 impl Monitor {
     /// The machines, the charts, and as many of the latest alerts as fit on the screen.
-    pub(in crate::commands) fn status(&self) -> String {
+    pub(crate) fn status(&self) -> String {
         let since = self.now_us.saturating_sub(RECENT_SECONDS * 1_000_000);
         let [failed, all] = [&self.metrics.failures, &self.metrics.requests]
             .map(|it| it.between(since, self.now_us + 1).sum::<u64>());
@@ -51,7 +51,7 @@ impl Monitor {
     }
 
     /// The last log lines that contain all of these words.
-    pub(in crate::commands) fn logs(&self, words: &[&str], count: usize) -> String {
+    pub(crate) fn logs(&self, words: &[&str], count: usize) -> String {
         let matches = self.visible_logs(0).rev().filter_map(|line| {
             let text = format!("{}: {}", line.host, line.text);
             words
@@ -63,7 +63,7 @@ impl Monitor {
     }
 
     /// The last traces that contain all of these words. `failed` and `slow` select by outcome.
-    pub(in crate::commands) fn traces(&self, words: &[&str], count: usize) -> String {
+    pub(crate) fn traces(&self, words: &[&str], count: usize) -> String {
         let has = |trace: &Trace, call: &Call, word: &str| match word {
             FULL => true,
             "failed" => has_failed(call) && !was_retried_successfully(trace, call),

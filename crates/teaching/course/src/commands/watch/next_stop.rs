@@ -1,0 +1,55 @@
+//! Leads from a solved exercise to whatever comes next, which may be outside of `watch`.
+
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Context, Result};
+
+use crate::commands::analysis::{DIRECTORY, GUIDED};
+use crate::commands::init;
+use crate::commands::lab::Lab;
+use crate::commands::progress::route;
+use crate::folder::Folder;
+use crate::learning_path::{Stop, position};
+use crate::project::STORE;
+use crate::tracks::Track;
+
+/// The sentence that says what the key `n` does after `current`.
+pub(super) fn invitation(lab: &Lab, current: &Folder, next: Option<Stop>) -> String {
+    match next {
+        Some(Stop::Lesson(next)) => to_lesson(current, next),
+        Some(Stop::Shift(index)) if route::shift(lab, index).is_some() => {
+            "Press n to resume your shift.".into()
+        }
+        Some(Stop::Shift(_)) => "Press n to go on call for a live outage.".into(),
+        Some(Stop::Analysis) => "Press n to find a bug in real software.".into(),
+        None => format!(
+            "That was the last {}. Run 'splitbrain report' to create your portfolio.",
+            current.kind.texts.noun
+        ),
+    }
+}
+
+/// Replaces this process with `splitbrain watch shift`. A shift handles Ctrl-C in its own way, so
+/// it must not inherit this command's signal handlers.
+pub(super) fn start_shift(splitbrain: &Path) -> Result<u8> {
+    Err(Command::new(splitbrain).args(["watch", "shift"]).exec())
+        .with_context(|| format!("failed to start {}", splitbrain.display()))
+}
+
+/// Creates the guided analysis, and says how to work on it.
+pub(super) fn start_analysis() -> Result<u8> {
+    init(&Path::new(DIRECTORY).join(GUIDED))
+}
+
+fn to_lesson(current: &Folder, next: &Folder) -> String {
+    let is_on_path = position(current).is_some() && position(next).is_some();
+    if next.stage().is_some() && current.stage().is_none() {
+        format!("Press n for the project: {STORE}/README.md.")
+    } else if is_on_path || Track::of(current).has(next.name) {
+        format!("Press n for the next {}: {}.", next.kind.texts.noun, next.name)
+    } else {
+        format!("Press n to continue with {}, or l for the full list.", next.name)
+    }
+}
