@@ -75,7 +75,7 @@ impl Source {
         widths
     }
 
-    /// Every function: its name, its first line from 1, and how many lines it has.
+    /// Every function: its name, its first line from 1, and how many lines of code it has.
     pub(super) fn functions(&self) -> Vec<(String, usize, usize)> {
         let code: Vec<char> = self.code().chars().collect();
         let mut found = Vec::new();
@@ -90,12 +90,18 @@ impl Source {
                 .collect();
             if let (false, Some(end)) = (name.is_empty(), body_end(&code, at)) {
                 let line = 1 + code[..at].iter().filter(|c| **c == '\n').count();
-                let length = 1 + code[at..end].iter().filter(|c| **c == '\n').count();
+                let length = lines_of_code(&code[at..=end]);
                 found.push((name, line, length));
             }
         }
         found
     }
+}
+
+/// Counts the lines that are not blank. A comment has become blanks by now, so it is free.
+fn lines_of_code(code: &[char]) -> usize {
+    let lines = code.split(|letter| *letter == '\n');
+    lines.filter(|line| line.iter().any(|letter| !letter.is_whitespace())).count()
 }
 
 fn is_word(letter: char) -> bool {
@@ -235,6 +241,7 @@ mod tests {
         check("fn a() {}", &[("a", 1, 1)]);
         check("\nfn a(\n  x: [u8; 2],\n) {\n  if x {}\n}\n", &[("a", 2, 5)]);
         check("trait T { fn a();\n fn b() { c() } }", &[("b", 2, 1)]);
+        check("fn a() {\n  b();\n\n  // Why.\n  /* c\n  */\n  d(); // e\n}", &[("a", 1, 4)]);
         check("let f: fn(u8) = g; // fn z() {}", &[]);
         check("fn a() {\n  fn b() {\n  }\n}", &[("a", 1, 4), ("b", 2, 2)]);
     }
