@@ -84,6 +84,9 @@ pub enum Dialect {
 #[derive(PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) struct FailoverCommands {
+    /// Extra arguments for each replica and its primary.
+    #[serde(default)]
+    pub(super) args: String,
     /// Definitions that both commands use.
     pub(super) prelude: String,
     pub(super) promote: String,

@@ -74,6 +74,10 @@ fn add_replicas(system: &mut System, name: &str, fields: &Fields<'_>) -> Parsed<
         add_args(system, id, args);
     }
     if let Some((primary, commands)) = primary.zip(commands) {
+        for server in [primary, id] {
+            add_default_args(system, server, &commands.args);
+        }
+
         let hosts = system.programs[id].hosts.iter().copied();
         system.replication.replicas.extend(hosts.map(|host| Replica {
             host,
@@ -88,6 +92,15 @@ fn add_replicas(system: &mut System, name: &str, fields: &Fields<'_>) -> Parsed<
 fn add_args(system: &mut System, program: ProgramId, args: &str) {
     if let Command::Words(all) = &mut system.programs[program].command {
         all.extend(words(args));
+    }
+}
+
+/// Puts the arguments first, so that the user's `settings` take precedence. An image keeps its
+/// own defaults.
+fn add_default_args(system: &mut System, program: ProgramId, args: &str) {
+    let program = &mut system.programs[program];
+    if let (Command::Words(all), None) = (&mut program.command, &program.container) {
+        all.splice(0..0, words(args));
     }
 }
 

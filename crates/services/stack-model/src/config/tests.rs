@@ -133,6 +133,24 @@ fn every_preset_can_be_configured() {
 }
 
 #[test]
+fn only_a_replicated_postgres_keeps_old_wal() {
+    let kept = |machines: &str, server| {
+        let system = parse(&format!("{LEAST}{machines}")).unwrap();
+        let args = system.programs[ProgramId(server)].templates();
+        let args = args.map(|arg| arg.fill(&|_| "X".into()));
+        args.filter(|arg| arg.starts_with("wal_keep_size=")).last()
+    };
+    let alone = "[machines.db]\npreset = 'postgres'\n";
+    let replica = "[machines.copy]\nreplica-of = 'db'\n";
+    let own_setting = format!("{alone}settings.wal_keep_size = '1GB'\n{replica}");
+
+    assert_eq!(kept(alone, 1), None);
+    assert_eq!(kept(&format!("{alone}{replica}"), 1).unwrap(), "wal_keep_size=64MB");
+    assert_eq!(kept(&format!("{alone}{replica}"), 2).unwrap(), "wal_keep_size=64MB");
+    assert_eq!(kept(&own_setting, 1).unwrap(), "wal_keep_size=1GB");
+}
+
+#[test]
 fn a_machine_must_listen_only_if_something_uses_its_port() {
     for (machine, client, expected) in [
         ("'x'", "x", false),
