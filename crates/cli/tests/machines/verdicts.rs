@@ -50,6 +50,19 @@ fn database_errors_and_connections_are_shown() {
 }
 
 #[test]
+fn a_misspelled_column_is_an_error_in_sqlite() {
+    let here = folder("sqlite-typo");
+    let file = r#"
+        machines.app.sqlite = "{data}/db"
+        machines.app.run = "sqlite3 {data}/db 'create table if not exists t (n)'; sleep 1000"
+        clients.c = "true"
+        checks.solvent = { sql = 'select * from t where "m" < 0', within = "0s" }
+    "#;
+    write(&here, "system.toml", file);
+    check(&here, CALM, 3, &["no such column: m"]);
+}
+
+#[test]
 fn warnings_name_the_date_and_useless_checks() {
     let here = folder("warnings");
     let file = r#"

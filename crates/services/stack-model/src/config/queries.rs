@@ -20,10 +20,14 @@ const MYSQL_SESSION: &str = r#"MYSQL_PWD=$4 exec "$client" --no-defaults $login 
     --default-character-set=utf8mb4 --unbuffered --force -h "$1" -P "$2" -u "$3" -D "$5""#;
 
 /// The same arguments, followed by the query and the layout option.
+///
+/// By default, SQLite reads a misspelled `"column"` as a string, and the check would never fail.
 const MYSQL: &str = r#"rows=$(MYSQL_PWD=$4 "$client" --no-defaults $login --batch --raw \
     --default-character-set=utf8mb4 -h "$1" -P "$2" -u "$3" -D "$5" -e "$6" "$7") || exit"#;
 
 /// Arguments: the data directory, the file in it, the query, and the layout option.
+///
+/// By default, SQLite reads a misspelled `"column"` as a string, and the check would never fail.
 const SQLITE: &str = r#"command -v sqlite3 >/dev/null || {
     echo 'an `sql` check needs the sqlite3 command, which is not installed' >&2; exit 127
 }
@@ -31,6 +35,7 @@ const SQLITE: &str = r#"command -v sqlite3 >/dev/null || {
     echo "there is no SQLite database at {data}/$2; make your program store it there" >&2; exit 1
 }
 rows=$(sqlite3 -batch -bail -init /dev/null -cmd '.timeout 5000' -cmd 'pragma query_only = 1' \
+    -cmd '.output /dev/null' -cmd '.dbconfig dqs_dml off' -cmd '.output' \
     "$4" "$1/$2" " $3") || exit"#;
 
 /// How a query's result is printed.

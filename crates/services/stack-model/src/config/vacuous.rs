@@ -73,7 +73,21 @@ fn is_always_empty(words: &[String]) -> bool {
     let has_other_rows = ["or", "union", "case", "between", "not"].into_iter().any(has);
     // An outer join also keeps the rows that fail its own condition.
     let filter = text.find(" where ").map_or("", |start| &text[start..]);
-    text.ends_with(" limit 0") || NEVER_TRUE.is_match(filter) && !has_other_rows
+    let is_never_true = NEVER_TRUE.is_match(filter) || compares_column_with_itself(filter);
+
+    text.ends_with(" limit 0") || is_never_true && !has_other_rows
+}
+
+/// Whether one of the conditions says that a column differs from itself.
+fn compares_column_with_itself(filter: &str) -> bool {
+    let conditions = filter.trim_start_matches(" where ").split(" and ");
+    let mut sides = conditions.flat_map(|condition| {
+        [" < > ", " ! = ", " < ", " > "].map(|operator| condition.split_once(operator))
+    });
+
+    // The outline hides what is in strings and parentheses, so those may differ.
+    let is_column = |side: &str| !side.contains(['(', '\'']);
+    sides.any(|sides| sides.is_some_and(|(left, right)| left == right && is_column(left)))
 }
 
 fn is_distinct(words: &[String]) -> bool {
@@ -158,6 +172,9 @@ mod tests {
                     "whatever the data",
                 ),
                 ("select * from a left join b on a.id = b.id and b.id = null", ""),
+                ("select * from debts d where paid and d.sum <> d.sum", "whatever the data"),
+                ("select * from debts a, debts b where a.sum <> b.sum", ""),
+                ("select * from debts where abs(sum) > abs(paid)", ""),
                 ("select * from debts limit 0", "whatever the data"),
                 ("-- debts\nselect * from debts where paid is null", ""),
                 ("select * from debts where sum > 0 or paid = null", ""),
