@@ -44,7 +44,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         return Ok(plan::follow(&job.name, job.steps(tree)?));
     }
 
-    let mut entries = queue::order(tree, &selected, crate::semver::RELEASE)?;
+    let mut entries = queue::order(tree, &selected, queue::RELEASE)?;
     if options.has("--changed") {
         ensure!(!options.has("--full"), "--changed cannot tell which jobs passed with --full");
         entries.retain(|entry| entry.job.is_core || entry.may_have_changed());
@@ -132,7 +132,11 @@ impl Options<'_> {
             );
         }
         let is_in = |names: &[&str], job: &Job| names.iter().any(|name| job.matches(name));
-        let named = all.iter().filter(|job| names.is_empty() || is_in(&names, job));
+        // The release workflow runs each group that `--list` prints.
+        let is_default = |job: &Job| self.has("--list") || !job.is_for_releases();
+        let named = all
+            .iter()
+            .filter(|job| if names.is_empty() { is_default(job) } else { is_in(&names, job) });
         let selected = Vec::from_iter(named.filter(|job| !is_in(&excepted, job)));
         ensure!(!selected.is_empty(), "--except leaves no job to run");
         Ok(selected)

@@ -1,6 +1,6 @@
 //! The project's own chores, one file each: `cargo xtask ci`, `campaign`, `tidy`, `concordance`,
 //! `nodes`, `wrong`, `guide`, `bench`, `web`, `site`, `fuzz`, `course`, `budget`, `package`,
-//! `semver`, `dist`, `tour`, `libraries`.
+//! `dist`, `tour`, `libraries`.
 //!
 //! A chore prints its plan, then its actions and how long each step took. Exit status: 0 all is
 //! well, 1 the chore found something wrong, 3 it could not run.
@@ -33,8 +33,8 @@ mod protocols;
 mod readme;
 mod running;
 mod scripts;
-mod semver;
 mod site;
+mod snippets;
 mod tidy;
 mod tour;
 mod tree;
@@ -69,7 +69,7 @@ const NODES: &[(&str, &str)] = &[
     ("--reports=FOLDER", "also save the verdict that `splitbrain sim` prints for each bug"),
 ];
 
-const CHORES: [Chore; 22] = [
+const CHORES: [Chore; 21] = [
     Chore {
         name: "ci",
         about: "the core jobs, then as many queued jobs as time allows",
@@ -77,10 +77,10 @@ const CHORES: [Chore; 22] = [
             ("JOB...", "run only these jobs or groups: `lint node/raft projects core`"),
             ("--plan", "list the jobs in order, without running them"),
             ("--minutes=N", "start no queued job after N minutes; 45 by default"),
-            ("--catch-up", "run every job and update .ci/passed; run it again to resume"),
+            ("--catch-up", "run all regular jobs, update .ci/passed; repeat to resume"),
             ("--except=JOBS", "leave out these jobs or groups: `unit,web`"),
             ("--changed", "skip queued jobs whose files have not changed since they passed"),
-            ("--no-limit", "run every job, without recording the results"),
+            ("--no-limit", "run all regular jobs, without recording the results"),
             ("--wide", "the same as --no-limit"),
             ("--full", "the same, with more seeds and repetitions"),
             ("--quick", "the jobs lint and unit"),
@@ -232,12 +232,6 @@ const CHORES: [Chore; 22] = [
         about: "the packages that a registry would get, in target/package",
         options: &[("--check", "unpack them there, and check that each is complete")],
         run: package::run,
-    },
-    Chore {
-        name: "semver",
-        about: "whether programs that were written against the last release still compile",
-        options: &[("--release=COMMIT", "compare with this release instead")],
-        run: semver::run,
     },
     Chore {
         name: "dist",

@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 30] = [
+const QUEUED: [(&str, Steps, &str); 31] = [
     (
         "stack",
         steps::stack,
@@ -126,7 +126,12 @@ const QUEUED: [(&str, Steps, &str); 30] = [
     ("package", steps::package, "crates/ Cargo.toml xtask/src/package"),
     ("dist", steps::dist, "action.yml tools/action/ crates/viewer/src/tour xtask/src/dist"),
     ("fuzz", steps::fuzz, "tools/fuzz/ Cargo.lock xtask/src/fuzz"),
-    ("semver", steps::semver, "crates/ xtask/src/semver"),
+    ("stored", steps::stored, "crates/ course/ nodes/ tools/stored/"),
+    (
+        "snippets",
+        steps::snippets,
+        "crates/ course/ docs/ guide/src/ tools/snippets/ xtask/src/snippets",
+    ),
     (
         "containers",
         steps::containers,
@@ -250,6 +255,12 @@ impl Job {
     /// Its group, or its name if it has none.
     pub(super) fn group(&self) -> &str {
         self.name.split_once('/').map_or(&self.name, |(group, _)| group)
+    }
+
+    /// Whether it only runs when it is named. These jobs reproduce findings in other people's
+    /// packages, while `planted` and `releases` guard our own detection.
+    pub(super) fn is_for_releases(&self) -> bool {
+        self.group() == "projects"
     }
 
     /// Whether a name on the command line refers to this job.

@@ -10,9 +10,10 @@ use anyhow::{Context, Result, bail};
 
 use super::jobs::Job;
 use crate::bench::search::harness::lock;
-use crate::semver::RELEASE;
 use crate::tree::Tree;
 
+/// The commit of the last release.
+pub(super) const RELEASE: &str = "b3b8eb3e";
 pub(super) const PASSED: &str = ".ci/passed";
 const HEADER: &str = "# When each job last passed. `cargo xtask ci --catch-up` writes this file.\n";
 /// Recorded instead of a commit if the tested files did not match one.

@@ -8,7 +8,7 @@ use crate::plan::Step;
 use crate::tidy::SLOW_TESTS;
 use crate::tree::Tree;
 use crate::{chaos, clusters, concordance, course, dist, fuzz, guide, libraries, macos, manual};
-use crate::{nodes, package, projects, protocols, readme, semver, site, tidy, tour, web};
+use crate::{nodes, package, projects, protocols, readme, site, snippets, tidy, tour, web};
 
 type Chore = fn(&Tree, &[String]) -> anyhow::Result<bool>;
 
@@ -269,14 +269,13 @@ pub(super) fn fuzz<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     vec![Step::run("build", fuzz::debug_build(tree), "Update tools/fuzz and its Cargo.lock.")]
 }
 
-pub(super) fn semver<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    vec![chore(
-        tree,
-        "semver",
-        semver::run,
-        &[],
-        "Keep the released API: see docs/compatibility.md.",
-    )]
+pub(super) fn stored<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "stored", "all()", &[])
+}
+
+pub(super) fn snippets<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let remedy = "Keep the documented API, or give the example its context in tools/snippets.";
+    vec![Step::call("check", || snippets::check(tree), remedy)]
 }
 
 pub(super) fn aarch64<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {

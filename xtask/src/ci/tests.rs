@@ -199,7 +199,9 @@ fn a_job_that_runs_out_of_time_has_not_passed() {
 fn options_select_jobs_and_the_time_limit() {
     let all = jobs::all(&Tree::find().unwrap()).unwrap();
     let select = |line| Options(&words(line)).select(&all).ok().map(|jobs| jobs.len());
-    assert_eq!(select(""), Some(all.len()));
+    let projects = select("projects").unwrap();
+    assert_eq!(["", "--catch-up"].map(select), [Some(all.len() - projects); 2]);
+    assert_eq!(select("--list"), Some(all.len()));
     assert_eq!(select("--quick node/raft"), Some(3));
     assert_eq!(select("layouts --except=layouts/broken"), Some(3));
     assert_eq!(["lint node/rafts", "--except=wbe", "web --except=web"].map(select), [None; 3]);
