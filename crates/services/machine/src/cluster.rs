@@ -16,7 +16,9 @@ use splitbrain_sim::{
 
 use crate::machine::Machine;
 use crate::supervisor::Core;
-use crate::wire::{self, Ack, Effect, Kind, Order, PowerCutLimit, Report, Segment, Setup, What};
+use crate::wire::{
+    self, Ack, Kind, MachineEvent, Order, PowerCutLimit, Report, Segment, Setup, What,
+};
 
 /// The finding IDs for a thread that never blocks, and for a call that cannot be simulated.
 pub const SPIN: &str = "MACHINE-SPIN";
@@ -69,7 +71,7 @@ struct Node {
     partial: Vec<u8>,
     words: Words,
     /// What the machine sends when its program is killed.
-    closings: Vec<Effect>,
+    closings: Vec<MachineEvent>,
     /// What the simulator has refused the program, oldest first.
     denials: Vec<String>,
 }
@@ -169,18 +171,23 @@ impl<W: Workload> Machines<W> {
         })
     }
 
-    fn apply(&mut self, node: NodeId, effect: Effect, acts: &mut Vec<Act>) -> Result<(), Failure> {
+    fn apply(
+        &mut self,
+        node: NodeId,
+        effect: MachineEvent,
+        acts: &mut Vec<Act>,
+    ) -> Result<(), Failure> {
         let own = &mut self.nodes[node.index()];
         match effect {
-            Effect::Stdout(bytes) if own.takes_requests => self.read(node, &bytes, acts)?,
-            Effect::Stdout(bytes) | Effect::Stderr(bytes) => {
+            MachineEvent::Stdout(bytes) if own.takes_requests => self.read(node, &bytes, acts)?,
+            MachineEvent::Stdout(bytes) | MachineEvent::Stderr(bytes) => {
                 // A server's log becomes part of the trace.
                 let is_traced = own.setup.is_server;
                 let note = |line: &str| is_traced.then(|| Act::Note(line.into()));
                 own.words.hear(&bytes, &mut |line| acts.extend(note(line)));
                 self.router.look_for_traceback(node, &own.words);
             }
-            Effect::Segment { to, segment } => {
+            MachineEvent::Segment { to, segment } => {
                 let key = (node, segment.number);
                 match segment.kind {
                     Kind::Syn { .. } => self.handshakes.insert(key, (NodeId(to), segment.clone())),
@@ -189,10 +196,10 @@ impl<W: Workload> Machines<W> {
                 };
                 acts.push(self.send(NodeId(to), segment));
             }
-            Effect::Writes(writes) => acts.push(Act::Write { writes }),
-            Effect::Sync(writes) => acts.push(Act::Sync { writes }),
-            Effect::Ended(true, _) if !own.takes_requests => {}
-            Effect::Ended(_, how) => {
+            MachineEvent::Writes(writes) => acts.push(Act::Write { writes }),
+            MachineEvent::Sync(writes) => acts.push(Act::Sync { writes }),
+            MachineEvent::Ended(true, _) if !own.takes_requests => {}
+            MachineEvent::Ended(_, how) => {
                 let sentence = format!("it ended with {how}; {}", own.words.in_brief());
                 if !own.denials.is_empty() {
                     let latest = own.denials.iter().rev().take(WARNINGS_MAX).cloned();
@@ -203,21 +210,23 @@ impl<W: Workload> Machines<W> {
                 }
                 return Err(Failure::Protocol("PROTO-EXIT", sentence));
             }
-            Effect::Spins(reason) => return Err(Failure::Protocol(SPIN, shown(reason.as_bytes()))),
-            Effect::Unsupported(reason) | Effect::Broken(reason) => {
+            MachineEvent::Spins(reason) => {
+                return Err(Failure::Protocol(SPIN, shown(reason.as_bytes())));
+            }
+            MachineEvent::Unsupported(reason) | MachineEvent::Broken(reason) => {
                 return Err(Failure::Protocol(CALL, shown(reason.as_bytes())));
             }
-            Effect::Remark(text) => self.warn(shown(text.as_bytes())),
-            Effect::Denied(what) => own.denials.push(shown(what.as_bytes())),
-            Effect::TimeSlice { .. }
-            | Effect::Listens(_)
-            | Effect::Ready
-            | Effect::Unhealthy(_)
-            | Effect::NotTested(..)
-            | Effect::ThreadIo { .. }
-            | Effect::OutOfSpace
-            | Effect::FileOperation { .. }
-            | Effect::Observed(_) => {}
+            MachineEvent::Remark(text) => self.warn(shown(text.as_bytes())),
+            MachineEvent::Denied(what) => own.denials.push(shown(what.as_bytes())),
+            MachineEvent::TimeSlice { .. }
+            | MachineEvent::Listens(_)
+            | MachineEvent::Ready
+            | MachineEvent::Unhealthy(_)
+            | MachineEvent::NotTested(..)
+            | MachineEvent::ThreadIo { .. }
+            | MachineEvent::OutOfSpace
+            | MachineEvent::FileOperation { .. }
+            | MachineEvent::Observed(_) => {}
         }
         Ok(())
     }
@@ -319,7 +328,7 @@ impl<W: Workload> Cluster for Machines<W> {
     fn crash(&mut self, node: NodeId, undone: u32, loss: DiskLoss) -> u32 {
         let Report { effects, lost, .. } = self.ask(node, What::Crash { undone, loss });
         for effect in &effects {
-            if let Effect::NotTested(limit, file) = effect {
+            if let MachineEvent::NotTested(limit, file) = effect {
                 let gap = limit.describe(&shown(file.as_bytes()), "$SPLITBRAIN_DISK");
                 self.gaps.entry(*limit).or_insert_with(|| format!("not tested: {gap}"));
             }
@@ -334,7 +343,7 @@ impl<W: Workload> Cluster for Machines<W> {
     fn closings(&mut self, node: NodeId) -> Vec<Act> {
         let effects = std::mem::take(&mut self.nodes[node.index()].closings).into_iter();
         let sent = effects.filter_map(|effect| match effect {
-            Effect::Segment { to, segment } => Some(self.send(NodeId(to), segment)),
+            MachineEvent::Segment { to, segment } => Some(self.send(NodeId(to), segment)),
             _ => None,
         });
         sent.collect()

@@ -67,7 +67,7 @@ pub struct User {
     pub gid: u32,
 }
 
-/// When to report [`Effect::Ready`](crate::wire::Effect::Ready).
+/// When to report [`MachineEvent::Ready`](crate::wire::MachineEvent::Ready).
 #[derive(Serialize, Deserialize, Clone)]
 pub struct Readiness {
     pub listens: Listens,

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::preflight::{self, Unavailable};
 use crate::stage;
-use crate::wire::{self, Effect, Report, Setup};
+use crate::wire::{self, MachineEvent, Report, Setup};
 
 /// The environment variable that names a directory for syscall logs.
 pub const SYSCALL_LOG: &str = "SPLITBRAIN_SYSCALL_LOG";
@@ -28,7 +28,7 @@ impl Machine {
         let failed = |error| format!("failed to start a simulated machine: {error}");
         let mut machine = Self::spawn().map_err(failed)?;
         match machine.ask(&(setup, log_path(setup))).effects.pop() {
-            Some(Effect::Broken(reason)) => Err(reason),
+            Some(MachineEvent::Broken(reason)) => Err(reason),
             _ => Ok(machine),
         }
     }

@@ -41,7 +41,7 @@ use splitbrain_core::{DiskLoss, Rng};
 
 use crate::container::Process;
 use crate::stage;
-use crate::wire::{self, Effect, Input, Order, Program, Report, Setup, What};
+use crate::wire::{self, Input, MachineEvent, Order, Program, Report, Setup, What};
 pub use affinity::Core;
 use channel::Channel;
 use clock::Suspension;
@@ -202,7 +202,7 @@ impl Supervisor {
             (Phase::Checking { process, output, until }, _) => {
                 let has_succeeded = self.kernel.threads.take_helper_result();
                 if has_succeeded == Some(false) {
-                    self.kernel.effects.push(Effect::Unhealthy(output.error_output()?));
+                    self.kernel.effects.push(MachineEvent::Unhealthy(output.error_output()?));
                     startup.pause(now);
                 } else if has_succeeded.is_none() && is_due {
                     *until = None;
@@ -226,7 +226,7 @@ impl Supervisor {
             _ => is_due,
         };
         if is_ready {
-            self.kernel.effects.push(Effect::Ready);
+            self.kernel.effects.push(MachineEvent::Ready);
         } else {
             self.kernel.startup = Some(startup);
         }
@@ -317,7 +317,7 @@ impl Supervisor {
         let lost = kernel.disk.crash(undone, loss, kernel.clock.now)?;
         if loss != DiskLoss::KeepAll && kernel.behavior.reports_power_cut_limits {
             for (limit, file) in kernel.disk.untested_files() {
-                kernel.effects.push(Effect::NotTested(limit, file.display().to_string()));
+                kernel.effects.push(MachineEvent::NotTested(limit, file.display().to_string()));
             }
         }
         Ok(lost)

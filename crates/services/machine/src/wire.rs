@@ -55,7 +55,7 @@ pub struct Setup {
     pub forwards: Vec<(u16, std::net::SocketAddrV4)>,
     /// Whether to delay threads at random.
     pub stalls: bool,
-    /// Whether to report [`Effect::TimeSlice`].
+    /// Whether to report [`MachineEvent::TimeSlice`].
     pub reports_time_slices: bool,
     /// Strings that may contain paths under the host's `/tmp`, which must stay visible.
     pub paths: Vec<OsString>,
@@ -71,7 +71,7 @@ pub struct Setup {
     pub timer_slack: Option<u64>,
     /// Whether to fill in [`Report::inputs`].
     pub watches_files: bool,
-    /// If this is set, the machine reports [`Effect::Observed`].
+    /// If this is set, the machine reports [`MachineEvent::Observed`].
     pub hooks: Option<Hooks>,
     /// The containers that its programs may run in.
     pub roots: Vec<Root>,
@@ -177,7 +177,7 @@ pub enum Input {
 
 #[derive(Serialize, Deserialize, Default)]
 pub struct Report {
-    pub effects: Vec<Effect>,
+    pub effects: Vec<MachineEvent>,
     /// When the machine must run again, even without input.
     pub wake: Option<u64>,
     /// Whether that is because it has work left, and not because of a timer.
@@ -196,7 +196,7 @@ pub struct Report {
 }
 
 #[derive(Serialize, Deserialize)]
-pub enum Effect {
+pub enum MachineEvent {
     Stdout(#[serde(with = "serde_bytes")] Vec<u8>),
     Stderr(#[serde(with = "serde_bytes")] Vec<u8>),
     Segment {
@@ -355,7 +355,7 @@ impl From<What> for Order {
 
 impl Report {
     pub(crate) fn broken(reason: String) -> Self {
-        Self { effects: vec![Effect::Broken(reason)], ..Self::default() }
+        Self { effects: vec![MachineEvent::Broken(reason)], ..Self::default() }
     }
 }
 

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::Machine;
-use splitbrain_machine::wire::{Effect, Input, Kind, Order, REVISION, Segment, Setup, What};
+use splitbrain_machine::wire::{Input, Kind, MachineEvent, Order, REVISION, Segment, Setup, What};
 
 use super::clusters::program;
 
@@ -40,23 +40,23 @@ pub(super) fn start(setup: &Setup) -> Machine {
 }
 
 /// Runs the program until it exits successfully. Returns its output, and all other effects.
-pub(super) fn boot(machine: &mut Machine) -> (String, Vec<Effect>) {
+pub(super) fn boot(machine: &mut Machine) -> (String, Vec<MachineEvent>) {
     let (mut output, mut effects) = (String::new(), Vec::new());
     let (mut now, mut synced, mut input) = (0, 0, Input::Boot { seed: 1, stdin: Vec::new() });
     loop {
         let report = machine.ask(&Order { synced, ..What::Run { now, wall: now, input }.into() });
         (synced, input) = (0, Input::Wake);
         for effect in report.effects {
-            synced += u32::from(matches!(effect, Effect::Sync(_)));
+            synced += u32::from(matches!(effect, MachineEvent::Sync(_)));
             match effect {
-                Effect::Stdout(bytes) | Effect::Stderr(bytes) => {
+                MachineEvent::Stdout(bytes) | MachineEvent::Stderr(bytes) => {
                     output += &String::from_utf8_lossy(&bytes);
                 }
-                Effect::Ended(true, _) => return (output, effects),
-                Effect::Ended(_, reason)
-                | Effect::Broken(reason)
-                | Effect::Unsupported(reason)
-                | Effect::Spins(reason) => panic!("{reason}\n{output}"),
+                MachineEvent::Ended(true, _) => return (output, effects),
+                MachineEvent::Ended(_, reason)
+                | MachineEvent::Broken(reason)
+                | MachineEvent::Unsupported(reason)
+                | MachineEvent::Spins(reason) => panic!("{reason}\n{output}"),
                 other => effects.push(other),
             }
         }
@@ -91,7 +91,7 @@ fn vdso_code_matches_its_source() {
 }
 
 /// Runs a probe of probes.py, and returns the machine too.
-fn probe(name: &str, revision: u32) -> (Machine, String, Vec<Effect>) {
+fn probe(name: &str, revision: u32) -> (Machine, String, Vec<MachineEvent>) {
     let command = ["/usr/bin/python3", "-S", &program("probes.py"), name];
     let mut machine = start(&Setup { revision, ..setup(&command) });
     let (output, effects) = boot(&mut machine);
@@ -123,8 +123,7 @@ fn denials_are_named_and_retry_loops_are_paced() {
     let (_, output, effects) = probe("denied", REVISION);
     assert_eq!(output, "True\n".repeat(4));
     for expected in ["family 10", "chroot (EPERM)", "127.0.0.1:81", "10.0.0.9:81", "db.invalid"] {
-        let is_named =
-            |effect: &Effect| matches!(effect, Effect::Denied(what) if what.contains(expected));
+        let is_named = |effect: &MachineEvent| matches!(effect, MachineEvent::Denied(what) if what.contains(expected));
         assert!(effects.iter().any(is_named), "{expected}");
     }
 }
@@ -202,11 +201,13 @@ impl Driver {
         self.wake = report.wake;
         for effect in report.effects {
             match effect {
-                Effect::Stdout(bytes) | Effect::Stderr(bytes) => {
+                MachineEvent::Stdout(bytes) | MachineEvent::Stderr(bytes) => {
                     self.output += &String::from_utf8_lossy(&bytes);
                 }
-                Effect::Ended(false, reason) | Effect::Broken(reason) => self.output += &reason,
-                Effect::Segment { segment, .. } => self.sent.push(segment),
+                MachineEvent::Ended(false, reason) | MachineEvent::Broken(reason) => {
+                    self.output += &reason
+                }
+                MachineEvent::Segment { segment, .. } => self.sent.push(segment),
                 _ => {}
             }
         }

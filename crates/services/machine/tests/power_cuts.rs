@@ -3,7 +3,7 @@
 use std::os::unix::fs::{FileExt, MetadataExt};
 
 use splitbrain_core::DiskLoss::{self, KeepAll, KeepPrefix, LoseAll};
-use splitbrain_machine::wire::{Effect, MAPPED_MIB_MAX, Order, PowerCutLimit, Setup, What};
+use splitbrain_machine::wire::{MAPPED_MIB_MAX, MachineEvent, Order, PowerCutLimit, Setup, What};
 
 use super::clusters::program;
 use super::kernel::{boot, scratch, setup, start};
@@ -18,7 +18,7 @@ fn after_crash(setup: &Setup, undone: u32, loss: DiskLoss) -> (String, Vec<Power
     boot(&mut machine);
     let effects = machine.ask(&Order::from(What::Crash { undone, loss })).effects;
     let limits = effects.into_iter().filter_map(|effect| match effect {
-        Effect::NotTested(limit, _) => Some(limit),
+        MachineEvent::NotTested(limit, _) => Some(limit),
         _ => None,
     });
     (boot(&mut machine).0, limits.collect())

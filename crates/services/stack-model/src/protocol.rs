@@ -29,7 +29,7 @@ pub use decoder::{
     TransactionStep,
 };
 use decoder::{DecodeError, Decoder};
-pub use effect::Effect;
+pub use effect::DataEffect;
 pub use postgres::display_text as display_postgres_text;
 pub use signature::{Resource, Signature};
 pub use smtp::PROTOCOL as SMTP;

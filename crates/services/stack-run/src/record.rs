@@ -18,8 +18,8 @@ use std::sync::Arc;
 
 pub use details::{ChangeKind, ColumnChange, Frame, RowChange, Waiter, hide_column};
 pub use entry::{
-    DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
-    TrialEvent,
+    DeployEvent, Ending, Entry, EntryKind, ExitCause, FailoverCause, FaultEffect, Links,
+    MessageKind, TrialEvent,
 };
 use litemap::LiteMap;
 use serde::Deserialize;
@@ -164,7 +164,7 @@ pub struct Call {
     pub sent: u64,
     pub response: Option<Response>,
     /// What the end of its transaction has made of it. Ask [`Call::effect`] instead.
-    pub final_effect: Option<protocol::Effect>,
+    pub final_effect: Option<protocol::DataEffect>,
     /// When the caller received the response, gave up, or saw the connection close.
     pub ended: Option<u64>,
     /// Whether the response reached the caller.
@@ -189,8 +189,30 @@ impl Call {
         self.is_file_operation() && self.kind.signature.verb == SQLITE_COMMIT
     }
 
+    /// Whether it asks for a change, perhaps in a transaction that has yet to commit. The server
+    /// may still have rejected it: [`Self::effect`] says what it did.
+    pub const fn may_write(&self) -> bool {
+        matches!(self.class, CallClass::UncommittedWrite | CallClass::Write)
+    }
+
+    /// Whether its change needs no later commit, like a commit itself or a write outside of any
+    /// transaction.
+    pub const fn is_durable_write(&self) -> bool {
+        matches!(self.class, CallClass::Write)
+    }
+
+    /// Whether it may use data, instead of only managing a connection or a transaction.
+    pub const fn is_work(&self) -> bool {
+        !matches!(self.class, CallClass::Housekeeping | CallClass::Control)
+    }
+
+    /// Whether it only sets up a connection or keeps it alive.
+    pub const fn is_housekeeping(&self) -> bool {
+        matches!(self.class, CallClass::Housekeeping)
+    }
+
     pub fn is_client_request(&self, system: &System) -> bool {
-        system.role(self.from) == Role::Client && self.class > CallClass::Housekeeping
+        system.role(self.from) == Role::Client && !self.is_housekeeping()
     }
 
     /// The outcome, if the caller received it.
@@ -210,7 +232,7 @@ impl Call {
     /// which is harmless, but a statement that cannot be prepared is not.
     pub fn is_error(&self) -> bool {
         match self.outcome() {
-            Some(Outcome::Rejected) => self.class > CallClass::Housekeeping || self.is_prepare(),
+            Some(Outcome::Rejected) => !self.is_housekeeping() || self.is_prepare(),
             outcome => outcome == Some(Outcome::Failed),
         }
     }
@@ -234,7 +256,7 @@ impl Call {
     }
 
     pub fn is_mail(&self) -> bool {
-        self.class == CallClass::Write && self.protocol.is_some_and(|it| it.name == SMTP.name)
+        self.is_durable_write() && self.protocol.is_some_and(|it| it.name == SMTP.name)
     }
 
     pub fn is_prepare(&self) -> bool {
@@ -348,10 +370,8 @@ impl Record {
 
     /// The paths and keys that the programs used.
     pub fn samples(&self, system: &System, seed: u64) -> impl Iterator<Item = Sample> {
-        let calls = self
-            .calls
-            .iter()
-            .filter(|it| it.class > CallClass::Control && system.role(it.from) != Role::Check);
+        let calls =
+            self.calls.iter().filter(|it| it.is_work() && system.role(it.from) != Role::Check);
         calls.map(move |call| {
             let mut resource = call.resource.clone();
             resource.name_mut().into_iter().for_each(|it| self.secrets.hide_in_call_name(it));
@@ -362,7 +382,7 @@ impl Record {
     /// Derives the kind of each call again. Returns whether any changed.
     pub fn reclassify(&mut self, system: &System, patterns: &Patterns) -> bool {
         let mut has_changed = false;
-        for call in self.calls.iter_mut().filter(|it| it.class > CallClass::Control) {
+        for call in self.calls.iter_mut().filter(|it| it.is_work()) {
             let server = &system.programs[call.kind.to].name;
             let resource = patterns.apply_redacted(server, &call.resource, SEGMENTS, &self.secrets);
             has_changed |= resource != call.kind.signature.resource;
@@ -406,7 +426,7 @@ impl Record {
         let later = self.entries[self.entries.partition_point(|it| it.at < call.sent)..].iter();
         later.take_while(|it| Some(it.at) <= call.ended).any(|entry| match &entry.kind {
             EntryKind::Fault { effect, call: Some(hit), .. } => {
-                matches!(**effect, Effect::BodyTruncated | Effect::Truncated { .. })
+                matches!(**effect, FaultEffect::BodyTruncated | FaultEffect::Truncated { .. })
                     && self.calls[*hit].connection == call.connection
             }
             _ => false,

@@ -19,7 +19,7 @@ use super::kernel::Kernel;
 use super::syscall;
 use super::tracee::{Call, Freeze, Hook, IfMapped, State, Tid, procfs};
 use crate::hooks::{Hooks, Observation, Origin, StackFrame, Waiting};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 use message::{Message, Write};
 use python::Python;
 use terminal::Terminal;
@@ -204,7 +204,7 @@ fn on_send(kernel: &mut Kernel, write: Write) -> Result<()> {
 }
 
 fn report(kernel: &mut Kernel, observation: Observation) {
-    kernel.effects.push(Effect::Observed(observation));
+    kernel.effects.push(MachineEvent::Observed(observation));
 }
 
 fn hook_of(kernel: &Kernel, tid: Tid) -> Hook {

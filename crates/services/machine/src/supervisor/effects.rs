@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use rustix::io::Errno;
 
-use crate::wire::{Effect, NOTICES_MAX};
+use crate::wire::{MachineEvent, NOTICES_MAX};
 
 #[derive(Default)]
 pub(super) struct Effects {
-    pending: Vec<Effect>,
+    pending: Vec<MachineEvent>,
     warnings: Seen,
     denials: Seen,
 }
@@ -23,20 +23,20 @@ impl Seen {
 }
 
 impl Effects {
-    pub(super) fn take(&mut self) -> Vec<Effect> {
+    pub(super) fn take(&mut self) -> Vec<MachineEvent> {
         std::mem::take(&mut self.pending)
     }
 
-    pub(super) fn push(&mut self, effect: Effect) {
+    pub(super) fn push(&mut self, effect: MachineEvent) {
         match (self.pending.last_mut(), effect) {
-            (Some(Effect::Writes(count)), Effect::Writes(more)) => *count += more,
+            (Some(MachineEvent::Writes(count)), MachineEvent::Writes(more)) => *count += more,
             (_, effect) => self.pending.push(effect),
         }
     }
 
     pub(super) fn warn(&mut self, text: String) {
         if self.warnings.admit(&text) {
-            self.push(Effect::Remark(text));
+            self.push(MachineEvent::Remark(text));
         }
     }
 
@@ -44,7 +44,7 @@ impl Effects {
     pub(super) fn deny(&mut self, what: &str, error: Errno) -> Errno {
         if self.denials.admit(what) {
             let name = nix::errno::Errno::from_raw(error.raw_os_error());
-            self.push(Effect::Denied(format!("{what} ({name:?})")));
+            self.push(MachineEvent::Denied(format!("{what} ({name:?})")));
         }
         error
     }

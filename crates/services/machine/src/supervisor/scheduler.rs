@@ -20,7 +20,7 @@ use super::syscall::{
 };
 use super::time_slices::TimeSlice;
 use super::tracee::{Call, State, Stop, Thread, Tid};
-use crate::wire::{Effect, Setup};
+use crate::wire::{MachineEvent, Setup};
 
 const SYSCALL_TIME: u64 = MICROSECOND;
 const AHEAD_MAX: u64 = MILLISECOND;
@@ -163,7 +163,11 @@ impl Scheduler {
                 };
                 // What the program has sent so far comes first.
                 kernel.flush()?;
-                kernel.effects.push(Effect::FileOperation { thread: call.tid, operation, frames });
+                kernel.effects.push(MachineEvent::FileOperation {
+                    thread: call.tid,
+                    operation,
+                    frames,
+                });
                 Ok(Outcome::Block)
             }
             Admission::Wait => Ok(Outcome::Block),

@@ -10,7 +10,7 @@ use rustix::io::{ioctl_fionbio, ioctl_fionread};
 use super::abi::size;
 use super::effects::Effects;
 use super::tracee::{Threads, procfs};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 
 #[derive(Default)]
 pub(super) struct Stdio {
@@ -48,7 +48,8 @@ impl Stdio {
         let Some(outputs) = &self.outputs else { return Ok(()) };
         let mut polled = outputs.each_ref().map(|pipe| PollFd::new(pipe, PollFlags::IN));
         poll(&mut polled, Some(&Timespec::default()))?;
-        for (index, effect) in [Effect::Stdout, Effect::Stderr].into_iter().enumerate() {
+        for (index, effect) in [MachineEvent::Stdout, MachineEvent::Stderr].into_iter().enumerate()
+        {
             if polled[index].revents().contains(PollFlags::IN) {
                 effects.push(effect(read_available(&outputs[index])?));
             }

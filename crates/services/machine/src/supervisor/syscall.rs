@@ -38,7 +38,7 @@ use rustix::io::Errno;
 
 use super::kernel::Kernel;
 use super::tracee::{Call, procfs};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 use entry::Action;
 pub(super) use entry::Syscall;
 pub(super) use file_gate::{Admission, FileGate};
@@ -85,7 +85,7 @@ fn attempt(kernel: &mut Kernel, call: &mut Call) -> handler::Result {
             let thread = procfs::describe(call.tid);
             let text =
                 format!("{thread} made {}, which the simulator does not support", describe(call));
-            kernel.threads.termination.get_or_insert(Effect::Unsupported(text));
+            kernel.threads.termination.get_or_insert(MachineEvent::Unsupported(text));
             Err(Errno::NOSYS.into())
         }
     }

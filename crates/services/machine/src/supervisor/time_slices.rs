@@ -9,7 +9,7 @@ use nix::libc;
 use super::clock::MICROSECOND;
 use super::kernel::Kernel;
 use super::tracee::Tid;
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 
 pub(super) struct TimeSlice {
     thread: Tid,
@@ -43,7 +43,7 @@ impl TimeSlice {
             kernel.flush()?;
         }
         let has_unsent_data = kernel.network.may_have_unsent_data();
-        kernel.effects.push(Effect::TimeSlice { thread, time_us, has_unsent_data });
+        kernel.effects.push(MachineEvent::TimeSlice { thread, time_us, has_unsent_data });
         Ok(())
     }
 }

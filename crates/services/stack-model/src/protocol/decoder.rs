@@ -1,6 +1,6 @@
 //! The interface that each protocol implements, and the events that it emits.
 
-use super::effect::Effect;
+use super::effect::DataEffect;
 use super::signature::{Resource, Signature};
 use crate::ids::Side;
 use crate::text::secrets::passwords;
@@ -125,8 +125,8 @@ pub enum Flow {
     Delivery,
 }
 
-/// What a call does, in increasing order of importance for faults and reports.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+/// What a call does.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum CallClass {
     /// Sets up a connection or keeps it alive.
     Housekeeping,
@@ -139,15 +139,29 @@ pub enum CallClass {
     Write,
 }
 
+impl CallClass {
+    /// A sort key for choosing among calls. Faults and reports prefer the highest.
+    pub const fn importance(self) -> u8 {
+        match self {
+            Self::Housekeeping => 0,
+            Self::Control => 1,
+            Self::Opaque => 2,
+            Self::Read => 3,
+            Self::UncommittedWrite => 4,
+            Self::Write => 5,
+        }
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Response {
     pub stream: StreamId,
     pub text: String,
     pub outcome: Outcome,
     /// What the request did, if it was a write.
-    pub effect: Effect,
+    pub effect: DataEffect,
     /// What each earlier write of the transaction did, if the server only says so when it commits.
-    pub queued_effects: Vec<Effect>,
+    pub queued_effects: Vec<DataEffect>,
     /// The HTTP status, or the protocol's code or name for an error.
     pub code: Option<String>,
     /// The number of rows that a SQL statement returned or changed.
@@ -164,7 +178,7 @@ impl Response {
             stream: StreamId::default(),
             text,
             outcome,
-            effect: Effect::implied_by(outcome),
+            effect: DataEffect::implied_by(outcome),
             queued_effects: Vec::new(),
             code: None,
             rows: None,
@@ -175,14 +189,14 @@ impl Response {
 
     /// A successful SQL statement.
     pub(super) fn with_rows(text: &str, rows: Option<u64>) -> Self {
-        let effect = if rows == Some(0) { Effect::Unchanged } else { Effect::Changed };
+        let effect = if rows == Some(0) { DataEffect::Unchanged } else { DataEffect::Changed };
         Self { effect, rows, ..Self::new(text_of(text.as_bytes()), Outcome::Success) }
     }
 
     /// Overrules the outcome that its status suggests.
     pub const fn set_outcome(&mut self, outcome: Outcome) {
         self.outcome = outcome;
-        self.effect = Effect::implied_by(outcome);
+        self.effect = DataEffect::implied_by(outcome);
     }
 
     /// Whether it holds no data, like the response to a poll that finds no work.
@@ -206,7 +220,7 @@ pub enum Outcome {
     Failed,
 }
 
-impl Effect {
+impl DataEffect {
     /// The effect of a call, as far as its own response tells.
     pub const fn of(class: CallClass, response: Option<&Response>) -> Self {
         match (class, response) {

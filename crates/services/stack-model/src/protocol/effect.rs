@@ -3,7 +3,7 @@
 //! Each decoder reads this from the response. The record then corrects it when a transaction ends.
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Effect {
+pub enum DataEffect {
     /// It did not ask for a change.
     Read,
     /// The server says that it made the change.

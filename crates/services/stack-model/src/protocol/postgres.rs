@@ -185,7 +185,8 @@ impl Postgres {
             let text = text_of(format!("{}; {}", earlier.text, request.text).as_bytes());
             let payload = std::mem::take(&mut earlier.payload);
             let steps = std::mem::take(&mut earlier.steps);
-            let named = if earlier.class > class { earlier } else { request };
+            let named =
+                if earlier.class.importance() > class.importance() { earlier } else { request };
             request = Request { text, payload, steps, ..named };
         }
         request.payload.extend(portal.payload.clone());
@@ -196,8 +197,8 @@ impl Postgres {
     /// `Flush` asks for the results so far, but does not commit an implicit transaction.
     fn flush(&mut self, events: &mut Vec<ProtocolEvent>) {
         let Some(mut request) = self.batch.take_if(|_| self.pipeline.can_flush()) else { return };
-        if request.signature.commit.is_none() {
-            request.class = request.class.min(CallClass::UncommittedWrite);
+        if request.signature.commit.is_none() && request.class == CallClass::Write {
+            request.class = CallClass::UncommittedWrite;
         }
         self.pipeline.end_request();
         let v1 = (Signature::verb("flush"), CallClass::Housekeeping);
@@ -209,7 +210,9 @@ impl Postgres {
         self.pipeline.push(last);
         let has_executed = std::mem::take(&mut self.is_mid_batch);
         let request = match (self.batch.take(), self.transaction.end_batch()) {
-            (batch, Some(write)) if batch.as_ref().is_none_or(|it| it.class < CallClass::Write) => {
+            (batch, Some(write))
+                if batch.as_ref().is_none_or(|it| it.class != CallClass::Write) =>
+            {
                 let text = batch.map_or_else(|| "sync".into(), |it| it.text);
                 Request::new(write.committed_by("SYNC"), text, CallClass::Write)
             }

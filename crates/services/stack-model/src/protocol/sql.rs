@@ -112,10 +112,9 @@ fn uncommented(sql: &str) -> String {
 /// Omits leading statements such as `BEGIN` and `SET`, which many queries share.
 fn without_preamble(sql: &str) -> String {
     let mut rest = sql;
-    while let Some((_, next)) = rest
-        .split_once("; ")
-        .filter(|it| is_complete(it.0) && v1::sql(it.0).1 <= CallClass::Control)
-    {
+    while let Some((_, next)) = rest.split_once("; ").filter(|it| {
+        is_complete(it.0) && matches!(v1::sql(it.0).1, CallClass::Housekeeping | CallClass::Control)
+    }) {
         rest = next;
     }
     if rest.len() < sql.len() { format!("…; {rest}") } else { sql.into() }

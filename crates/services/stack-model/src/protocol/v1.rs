@@ -33,7 +33,11 @@ impl Connection {
             (None, "BEGIN" | "START") => self.transaction = Some(Signature::default()),
             _ => {}
         }
-        self.batch = self.batch.take().filter(|it| it.1 > class).or(Some((kind, class)));
+        self.batch = self
+            .batch
+            .take()
+            .filter(|it| it.1.importance() > class.importance())
+            .or(Some((kind, class)));
     }
 
     /// Classifies a Redis command. `kind` has the command's first argument as its key.

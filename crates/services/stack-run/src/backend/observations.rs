@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use splitbrain_machine::inputs::FileInput;
-use splitbrain_machine::wire::{Effect, Report};
+use splitbrain_machine::wire::{MachineEvent, Report};
 
 use super::disks::Disks;
 
@@ -26,7 +26,8 @@ impl Observations {
 
     pub(super) fn add(&mut self, report: &mut Report) {
         self.inputs.extend(report.inputs.drain(..));
-        let is_failure = |effect| matches!(effect, &Effect::Broken(_) | &Effect::Spins(_));
+        let is_failure =
+            |effect| matches!(effect, &MachineEvent::Broken(_) | &MachineEvent::Spins(_));
         self.has_failed |= report.effects.iter().any(is_failure);
     }
 }

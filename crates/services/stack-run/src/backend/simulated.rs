@@ -9,7 +9,9 @@ use anyhow::{Result, anyhow, bail};
 use litemap::LiteMap;
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::hooks::{Observation, TerminalRequest, Waiting};
-use splitbrain_machine::wire::{self, Effect, Input, Kind as Packet, Order, Segment, Setup, What};
+use splitbrain_machine::wire::{
+    self, Input, Kind as Packet, MachineEvent, Order, Segment, Setup, What,
+};
 use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
 use splitbrain_stack_model::config::{Check, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
@@ -226,7 +228,7 @@ impl<'a> Simulated<'a> {
 
     fn try_ask(&mut self, host: HostId, what: What) -> Result<()> {
         match self.ask(host, what).effects.pop() {
-            Some(Effect::Broken(why)) => bail!(why),
+            Some(MachineEvent::Broken(why)) => bail!(why),
             _ => Ok(()),
         }
     }
@@ -290,7 +292,7 @@ impl<'a> Simulated<'a> {
     fn apply(&mut self, host: HostId, report: wire::Report) {
         self.hosts[host].wake = self.wake_time(host, &report);
         self.hosts[host].awaits_input = report.awaits_input;
-        let has_ended = report.effects.iter().any(|it| matches!(it, Effect::Ended(..)));
+        let has_ended = report.effects.iter().any(|it| matches!(it, MachineEvent::Ended(..)));
         for effect in report.effects {
             let event = self.event(host, effect);
             self.events.extend(event);
@@ -315,19 +317,19 @@ impl<'a> Simulated<'a> {
         self.hosts[host].served.clear();
         self.events.extend((report.lost > 0).then_some(Event::WritesLost(host, report.lost)));
         for effect in report.effects {
-            if matches!(effect, Effect::Broken(_) | Effect::NotTested(..)) {
+            if matches!(effect, MachineEvent::Broken(_) | MachineEvent::NotTested(..)) {
                 let event = self.event(host, effect);
                 self.events.extend(event);
             }
         }
     }
 
-    fn event(&mut self, host: HostId, effect: Effect) -> Option<Event> {
+    fn event(&mut self, host: HostId, effect: MachineEvent) -> Option<Event> {
         Some(match effect {
-            Effect::Stdout(bytes) => Event::Stdout(host, bytes),
-            Effect::Stderr(bytes) => Event::Stderr(host, bytes),
-            Effect::Segment { to, segment } => self.sent(host, to, segment)?,
-            Effect::ThreadIo { thread, peer, number, is_client } => {
+            MachineEvent::Stdout(bytes) => Event::Stdout(host, bytes),
+            MachineEvent::Stderr(bytes) => Event::Stderr(host, bytes),
+            MachineEvent::Segment { to, segment } => self.sent(host, to, segment)?,
+            MachineEvent::ThreadIo { thread, peer, number, is_client } => {
                 let own = self.position(Target::Host(host));
                 let (caller, side) =
                     if is_client { (own, Side::Caller) } else { (peer, Side::Callee) };
@@ -338,43 +340,45 @@ impl<'a> Simulated<'a> {
                 let is_service = self.system.program(host).is_service();
                 is_service.then_some(Event::Thread(connection, side, thread))?
             }
-            Effect::TimeSlice { thread, time_us, has_unsent_data } => {
+            MachineEvent::TimeSlice { thread, time_us, has_unsent_data } => {
                 let connection = *self.hosts[host].served.get(&thread)?;
                 Event::TimeSlice(TimeSlice { host, connection, time_us, has_unsent_data })
             }
-            Effect::Observed(Observation::Write { connection, origin, request }) => {
+            MachineEvent::Observed(Observation::Write { connection, origin, request }) => {
                 let connection = *self.numbers.get(&connection)?;
                 let request = request.and_then(|it| self.numbers.get(&it).copied());
                 Event::Hook(HookEvent::Write { host, connection, origin, request })
             }
-            Effect::Observed(Observation::Application(directory)) => {
+            MachineEvent::Observed(Observation::Application(directory)) => {
                 Event::Hook(HookEvent::Application(directory.into()))
             }
-            Effect::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
-            Effect::Listens(port) => {
+            MachineEvent::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
+            MachineEvent::Listens(port) => {
                 self.hosts[host].other_port.get_or_insert(port);
                 return None;
             }
-            Effect::Ready => Event::Ready(host),
-            Effect::Unhealthy(output) => {
+            MachineEvent::Ready => Event::Ready(host),
+            MachineEvent::Unhealthy(output) => {
                 self.hosts[host].health_error = Some(output);
                 return None;
             }
-            Effect::Writes(_) => return None,
-            Effect::OutOfSpace => Event::OutOfSpace(host),
-            Effect::FileOperation { thread, operation, frames } => {
+            MachineEvent::Writes(_) => return None,
+            MachineEvent::OutOfSpace => Event::OutOfSpace(host),
+            MachineEvent::FileOperation { thread, operation, frames } => {
                 Event::FileOperation(FileAccess { host, thread, operation, frames })
             }
-            Effect::NotTested(limit, file) => Event::WritesKept(host, limit, file),
-            Effect::Denied(what) => Event::Denied(host, what),
-            Effect::Sync(_) => {
+            MachineEvent::NotTested(limit, file) => Event::WritesKept(host, limit, file),
+            MachineEvent::Denied(what) => Event::Denied(host, what),
+            MachineEvent::Sync(_) => {
                 self.hosts[host].syncs.push_back(self.now + SYNC);
                 return None;
             }
-            Effect::Ended(is_success, how) => Event::Exited(host, is_success, how),
-            Effect::Remark(text) => Event::Warning(host, text),
-            Effect::Spins(why) => Event::Failed(host, SPIN, why),
-            Effect::Unsupported(why) | Effect::Broken(why) => Event::Failed(host, CALL, why),
+            MachineEvent::Ended(is_success, how) => Event::Exited(host, is_success, how),
+            MachineEvent::Remark(text) => Event::Warning(host, text),
+            MachineEvent::Spins(why) => Event::Failed(host, SPIN, why),
+            MachineEvent::Unsupported(why) | MachineEvent::Broken(why) => {
+                Event::Failed(host, CALL, why)
+            }
         })
     }
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use splitbrain_machine::Machine;
-use splitbrain_machine::wire::{Effect, Input, Order, Setup, What};
+use splitbrain_machine::wire::{Input, MachineEvent, Order, Setup, What};
 use splitbrain_stack_model::time::SECOND;
 
 use super::interface::Launch;
@@ -36,12 +36,14 @@ pub(super) fn run(setup: &Setup, mut launch: Launch, wall: u64) -> Option<Finish
         (synced, input) = (0, Input::Wake);
         for effect in report.effects {
             match effect {
-                Effect::Sync(_) => synced += 1,
-                Effect::Ended(is_success, _) => {
+                MachineEvent::Sync(_) => synced += 1,
+                MachineEvent::Ended(is_success, _) => {
                     return is_success.then_some(Finished { machine, stdout });
                 }
-                Effect::Stdout(bytes) => stdout.extend(bytes),
-                Effect::Spins(_) | Effect::Unsupported(_) | Effect::Broken(_) => return None,
+                MachineEvent::Stdout(bytes) => stdout.extend(bytes),
+                MachineEvent::Spins(_) | MachineEvent::Unsupported(_) | MachineEvent::Broken(_) => {
+                    return None;
+                }
                 _ => {}
             }
         }

@@ -10,7 +10,7 @@ use splitbrain_core::evidence::Counts;
 use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
-use splitbrain_stack_model::protocol::{CallClass, Outcome};
+use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
 use splitbrain_stack_model::time::{MS, duration};
 
@@ -151,7 +151,7 @@ const fn is_usual(failures: usize, attempts: usize) -> bool {
 
 /// A write that worked at first, until a token expired or a quota ran out.
 fn locked_out(record: &Record, series: &Series<'_>) -> Option<Problem> {
-    series.example.filter(|it| it.class == CallClass::Write).and(series.successes().next())?;
+    series.example.filter(|it| it.is_durable_write()).and(series.successes().next())?;
     let is_denied = |it: &&Attempt| {
         it.call_in(record).is_some_and(|it| {
             matches!(it.code(), "401" | "403" | "UNAUTHENTICATED" | "PERMISSION_DENIED")
@@ -171,9 +171,9 @@ fn too_few_successes(record: &Record, all: &[Series<'_>]) -> Option<Problem> {
         (Source::Operation, false, "operation"),
     ];
     groups.into_iter().find_map(|(source, only_writes, noun)| {
-        let is_write = |it: &Series<'_>| it.example.is_some_and(|it| it.class > CallClass::Read);
+        let may_write = |it: &Series<'_>| it.example.is_some_and(Call::may_write);
         let group =
-            || all.iter().filter(|it| it.source == source && (!only_writes || is_write(it)));
+            || all.iter().filter(|it| it.source == source && (!only_writes || may_write(it)));
         let total: usize = group().map(|it| it.attempts.len()).sum();
         let successes = group().flat_map(Series::successes).count();
 
@@ -239,7 +239,7 @@ fn unfinished_list(system: &System, record: &Record) -> Option<String> {
 
 /// Reports the clients that never sent a request.
 fn idle_clients(system: &System, record: &Record) -> Validation {
-    let requests = series::requests(system, record).filter(|it| it.class > CallClass::Control);
+    let requests = series::requests(system, record).filter(|it| it.is_work());
     let active = set_of(requests.map(|it| it.kind.from));
     let machines = system.programs.iter().filter(|it| it.role == Role::Machine);
     let server =
@@ -302,7 +302,7 @@ pub fn expect(system: &System, record: &Record, recipe: &mut Recipe) {
             expected.is_steady || expected.is_late && system.program(call.from).repeats;
         expected.must_survive_deploy =
             series.source == Source::ClientRequest || unprompted * 2 > series.attempts.len();
-        expected.is_write = call.class > CallClass::Read;
+        expected.is_write = call.may_write();
     }
     let long_polls = all.into_iter().filter(|it| it.is_long_poll(system, record));
     recipe.long_polls = long_polls.map(|it| it.name).collect();

@@ -134,13 +134,12 @@ impl Transaction<'_> {
             let holders = slow.filter(|it| {
                 let is_released = it.end.abs_diff(end) <= TOLERANCE;
                 it.first.to == call.to
-                    && it.first.class > CallClass::Housekeeping
+                    && !it.first.is_housekeeping()
                     && it.first.sent + TOLERANCE < call.sent
                     && (is_released || call.is_error() && it.end > end)
             });
             let holder = holders.min_by_key(|it| it.first.sent)?;
-            let query =
-                holder.calls.iter().find(|it| record.calls[**it].class > CallClass::Control);
+            let query = holder.calls.iter().find(|it| record.calls[**it].is_work());
             Some((id, query.copied()))
         });
         waiting.unwrap_or_else(|| {

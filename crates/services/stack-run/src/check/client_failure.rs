@@ -52,7 +52,7 @@ pub(crate) struct Attempts<'a> {
 impl<'a> Attempts<'a> {
     pub(crate) fn new(record: &'a Record, calls: &[CallId]) -> Self {
         let calls = calls.iter().map(|id| (*id, &record.calls[*id]));
-        let is_attempt = |it: &Call| it.class > CallClass::Housekeeping || !it.is_served();
+        let is_attempt = |it: &Call| !it.is_housekeeping() || !it.is_served();
         Self { record, calls: calls.filter(|it| is_attempt(it.1)).collect() }
     }
 
@@ -72,7 +72,7 @@ impl<'a> Attempts<'a> {
 
     /// Whether the last attempt at some kind of request failed.
     pub(crate) fn leave_failures(&self) -> bool {
-        let requests = self.iter().filter(|it| it.class > CallClass::Control);
+        let requests = self.iter().filter(|it| it.is_work());
         let last = map_of(requests.map(|it| (&it.kind, it)));
         self.end_in_failure() || last.values().any(|it| self.has_failed(it))
     }
@@ -111,7 +111,7 @@ impl<'a> Attempts<'a> {
 
     fn last_retried_write(&self) -> Option<&'a Call> {
         let mut retries = (0..self.calls.len()).filter_map(|index| self.retry_of(index));
-        retries.rfind(|it| it.class > CallClass::Read)
+        retries.rfind(|it| it.may_write())
     }
 
     /// Returns `None` if nothing that the client saw could explain its failure.

@@ -61,8 +61,7 @@ impl StepRun<'_> {
                 .filter(|it| it.1.ended > Some(start) || self.hung.contains(&it.0))
         };
         let requests = Vec::from_iter(ended().filter(|(_, call)| {
-            system.role(call.from) == Role::Client
-                && (call.class > CallClass::Housekeeping || call.is_error())
+            system.role(call.from) == Role::Client && (!call.is_housekeeping() || call.is_error())
         }));
         let cut_off = Vec::from_iter(ended().map(|it| it.1).filter(|it| self.is_cut_off(it)));
         let is_interrupted = |id: &CallId| {

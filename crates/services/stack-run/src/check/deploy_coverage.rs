@@ -97,7 +97,7 @@ fn writes<'a>(
     since: Position,
 ) -> impl Iterator<Item = (&'a Call, &'a Call)> {
     let calls = record.calls.iter_enumerated().skip(since.calls);
-    let writes = calls.filter(|(_, it)| it.parent.is_some() && it.class > CallClass::Read);
+    let writes = calls.filter(|(_, it)| it.parent.is_some() && it.may_write());
     let pairs = writes.map(|(id, write)| (&record.calls[record.root(id)], write));
     pairs.filter(|it| it.0.is_client_request(system))
 }
@@ -106,8 +106,8 @@ fn writes<'a>(
 fn replaces(system: &System, recipe: &Recipe, series: &Series<'_>, old: &Expected) -> bool {
     let is_own = |it: &&Call| Some(&system.program(it.from).name) == old.machine.as_ref();
     series.example.filter(is_own).is_some_and(|call| {
-        let is_write = call.class > CallClass::Read
-            && !DEQUEUE.iter().any(|it| call.kind.signature.verb.contains(it));
+        let is_write =
+            call.may_write() && !DEQUEUE.iter().any(|it| call.kind.signature.verb.contains(it));
         let known = recipe.expected.get(&series.name);
         (is_write || !old.is_write) && known.is_none_or(|it| !old.is_write || !it.recurs)
     })

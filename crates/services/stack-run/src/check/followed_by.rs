@@ -9,7 +9,7 @@ use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::{BODY_MAX, CallClass, Effect, Outcome, Signature};
+use splitbrain_stack_model::protocol::{BODY_MAX, CallClass, DataEffect, Outcome, Signature};
 use splitbrain_stack_model::recipe::side_effect::{Expectation, Finder, SideEffect, url_decoded};
 
 use super::failure::{CHECK, CheckResult, Failure};
@@ -154,25 +154,25 @@ pub fn side_effects(
     let mut committed = Vec::new();
     let mut transactions = BTreeMap::<_, Vec<_>>::new();
     for (id, call) in record.calls.iter_enumerated() {
-        if call.class <= CallClass::Read {
+        if !call.may_write() {
             continue;
         }
         let is_accepted = match (call.effect(), &call.response) {
-            (Effect::Changed, _) => true,
+            (DataEffect::Changed, _) => true,
             // The check asks for a call to a script, whatever that script does.
-            (Effect::Unknown, Some(response)) => response.outcome == Outcome::Success,
-            (Effect::Unknown, None) => arrived.contains(&id),
-            (Effect::Unchanged, Some(response)) => {
+            (DataEffect::Unknown, Some(response)) => response.outcome == Outcome::Success,
+            (DataEffect::Unknown, None) => arrived.contains(&id),
+            (DataEffect::Unchanged, Some(response)) => {
                 let verb = call.kind.signature.verb.as_str();
                 let had_nothing_to_do = call.is_commit() || DONE_EITHER_WAY.contains(&verb);
                 response.outcome == Outcome::Success && response.rows.is_none() && had_nothing_to_do
             }
-            (Effect::Read | Effect::Unchanged | Effect::RolledBack, _) => false,
+            (DataEffect::Read | DataEffect::Unchanged | DataEffect::RolledBack, _) => false,
         };
         if is_accepted && system.role(call.from) != Role::Check && is_wanted(call) {
             transactions.entry(call.connection).or_default().push(id);
         }
-        if call.class == CallClass::Write {
+        if call.is_durable_write() {
             let writes = transactions.remove(&call.connection).unwrap_or_default();
             if is_accepted {
                 let effect = |write: CallId| side_effect(write, &record.calls[write], call);
@@ -204,7 +204,7 @@ fn write_of(record: &Record, source: &str, value: &str) -> Option<CallId> {
     let words = Vec::from_iter(source.split(|it: char| !it.is_alphanumeric() && it != '_'));
     let mut writes = record.calls.iter_enumerated().filter(|(_, call)| {
         let table = call.resource.name().rsplit('.').next().filter(|it| !it.is_empty());
-        call.class > CallClass::Read
+        call.may_write()
             && table.is_some_and(|table| words.iter().any(|it| it.eq_ignore_ascii_case(table)))
     });
     let returned = writes.clone().find(|(_, call)| {

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::behavior::Behavior;
 
 use crate::record::Call;
@@ -67,7 +66,7 @@ pub(crate) fn find<'a>(calls: &[&'a Call], behavior: Behavior) -> HiddenErrors<'
 fn is_routine(call: &Call) -> bool {
     let (verb, code) = (&*call.kind.signature.verb, call.code());
     // Migration tools query their version table to find out whether it exists.
-    let is_probe = call.class <= CallClass::Read && code != SYNTAX_ERROR;
+    let is_probe = !call.may_write() && code != SYNTAX_ERROR;
     let is_removal = verb.starts_with("DELETE") || verb == "PURGE";
     let is_cleanup = verb.starts_with("DROP") || is_removal && matches!(code, "404" | "NOT_FOUND");
     is_probe || is_cleanup || code == "NOSCRIPT"

@@ -14,7 +14,7 @@ use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, HostId};
-use splitbrain_stack_model::protocol::{CallClass, Outcome};
+use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
@@ -320,7 +320,7 @@ impl Recovery<'_> {
                 Some(&self.system.program(call.from).name) == expected.machine.as_ref();
             let is_new = self.recipe.expected.get(&other.name).is_none_or(|it| !it.is_steady);
             let is_taken_over = series.example.is_some_and(|own| {
-                let is_same_write = own.kind.to == call.kind.to && own.class > CallClass::Read;
+                let is_same_write = own.kind.to == call.kind.to && own.may_write();
                 own.kind.signature == call.kind.signature && (is_new || is_same_write)
             });
             let is_substitute = if is_same_caller { is_new } else { is_taken_over };

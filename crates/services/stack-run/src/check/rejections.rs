@@ -11,7 +11,7 @@ use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::Recipe;
 
-use crate::record::footprint::{Footprint, is_write};
+use crate::record::footprint::Footprint;
 use crate::record::{Call, Record};
 
 /// The calls that the services made for one kind of request.
@@ -29,13 +29,14 @@ struct Work<'r> {
 
 impl Work<'_> {
     fn may_write(&self) -> bool {
-        self.is_write || self.calls.iter().any(|call| call.class > CallClass::Read)
+        self.is_write || self.calls.iter().any(|call| call.may_write())
     }
 
     /// Whether the outcome of `reader` may depend on this work.
     fn affects(&self, system: &System, reader: &Self) -> bool {
         // A stub stores nothing that a later request could read.
-        let is_stored = |call: &&Call| is_write(call) && system.program(call.to).builtin.is_none();
+        let is_stored =
+            |call: &&Call| call.may_write() && system.program(call.to).builtin.is_none();
         let writes = Vec::from_iter(self.calls.iter().copied().filter(is_stored));
         // The service keeps the result somewhere else, such as in its memory or in a cookie.
         if writes.is_empty() {
@@ -63,12 +64,12 @@ pub(super) fn dependencies(system: &System, record: &Record) -> BTreeMap<String,
     let mut background = Work::default();
     for (id, call) in record.calls.iter_enumerated() {
         let root = &record.calls[record.root(id)];
-        let is_work = call.class > CallClass::Control && call.sent >= record.begin;
+        let is_work = call.is_work() && call.sent >= record.begin;
         if call.is_client_request(system) {
             let work = requests.entry(call.kind.name(system)).or_default();
             let words = call.text.split(|letter: char| !letter.is_alphanumeric());
             work.ids.extend(words.filter(|word| word.contains(char::is_numeric)));
-            work.is_write |= is_write(call);
+            work.is_write |= call.may_write();
             work.is_rejection |= is_rejection(call);
             work.is_denial |= matches!(call.code(), "401" | "403");
             work.is_rate_limit |= call.code() == "429";

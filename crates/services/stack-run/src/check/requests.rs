@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use splitbrain_histories::show::visible::{count, listed, shown};
 use splitbrain_stack_model::config::{Role, System};
-use splitbrain_stack_model::protocol::{CallClass, Effect, Outcome, Resource};
+use splitbrain_stack_model::protocol::{CallClass, DataEffect, Outcome, Resource};
 
 use crate::record::{Call, CallKind, NO_RESPONSE, Record};
 
@@ -56,9 +56,7 @@ impl Requests {
 
     pub fn add(&mut self, system: &System, record: &Record) {
         let (is_first, mut seen) = (self.0.is_empty(), BTreeSet::new());
-        for (id, call) in
-            record.calls.iter_enumerated().filter(|it| it.1.class > CallClass::Control)
-        {
+        for (id, call) in record.calls.iter_enumerated().filter(|it| it.1.is_work()) {
             if is_first && system.role(call.from) == Role::Client {
                 let request = self.0.entry(call.kind.clone());
                 let request = request.or_insert_with(|| Request::new(system, call));
@@ -84,7 +82,7 @@ impl Request {
         Self {
             client: system.program(call.from).name.clone(),
             name: call.kind.signature.to_string(),
-            is_write: call.class > CallClass::Read && server.is_service(),
+            is_write: call.may_write() && server.is_service(),
             may_write_unseen: server.has_disk
                 || system.programs.iter().all(|it| it.preset.is_none()),
             ..Self::default()
@@ -113,19 +111,19 @@ impl Request {
             return;
         }
         match call.effect() {
-            Effect::Changed => {
+            DataEffect::Changed => {
                 self.stores_input = self.stores_input || call.has_input_of(request);
                 self.writes.insert(written_name(system, call));
             }
             // A dry run rolls back on purpose, so it must not make the test inconclusive.
-            Effect::RolledBack => self.may_write_unseen = true,
-            Effect::Unknown if call.class == CallClass::Opaque => self.may_write_unseen = true,
-            Effect::Unknown if call.has_succeeded() => {
+            DataEffect::RolledBack => self.may_write_unseen = true,
+            DataEffect::Unknown if call.class == CallClass::Opaque => self.may_write_unseen = true,
+            DataEffect::Unknown if call.has_succeeded() => {
                 self.stores_input = self.stores_input || call.has_input_of(request);
                 self.has_unknown_write = true;
             }
             // A write that met an injected fault says nothing about the request in general.
-            Effect::Unknown | Effect::Read | Effect::Unchanged => {}
+            DataEffect::Unknown | DataEffect::Read | DataEffect::Unchanged => {}
         }
     }
 

@@ -133,7 +133,7 @@ impl<'r> Series<'r> {
 
     /// Whether it does real work, as opposed to connecting or beginning a transaction.
     pub fn is_work(&self) -> bool {
-        self.example.is_none_or(|it| it.class > CallClass::Control)
+        self.example.is_none_or(Call::is_work)
     }
 
     /// Whether it has no notion of success, because its protocol is unknown.

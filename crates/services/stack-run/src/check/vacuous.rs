@@ -9,7 +9,7 @@ use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Check, Model, Role, Rule, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
-use splitbrain_stack_model::protocol::{CallClass, Effect, Resource};
+use splitbrain_stack_model::protocol::{DataEffect, Resource};
 
 use super::once::checks_of;
 use crate::record::{Call, Record};
@@ -37,7 +37,7 @@ pub struct Usage {
 impl Usage {
     pub fn add(&mut self, system: &System, record: &Record) {
         for (id, call) in record.calls.iter_enumerated() {
-            let is_work = call.class > CallClass::Control;
+            let is_work = call.is_work();
             if system.role(call.from) == Role::Check {
                 let resource = is_work.then(|| call.kind.signature.resource.clone());
                 let checked = self.checked.entry(call.from).or_default();
@@ -62,7 +62,7 @@ impl Usage {
     fn add_write(&mut self, call: &Call) {
         let signature = &call.kind.signature;
         let effect = call.effect();
-        if call.is_commit() || !matches!(effect, Effect::Changed | Effect::Unknown) {
+        if call.is_commit() || !matches!(effect, DataEffect::Changed | DataEffect::Unknown) {
             return;
         }
         let is_named = matches!(signature.resource, Resource::Table(_) | Resource::Key(_));

@@ -9,7 +9,7 @@ use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Request, System};
 use splitbrain_stack_model::ids::{CallId, Side};
 use splitbrain_stack_model::messages::http::Body;
-use splitbrain_stack_model::protocol::{CallClass, Flow};
+use splitbrain_stack_model::protocol::Flow;
 use splitbrain_stack_model::recipe::fault::FaultKind;
 
 use super::effects::{is_side_effect, must_not_repeat};
@@ -17,7 +17,6 @@ use super::gaps::Gap;
 use super::points::{Cut, Moment, point_at};
 use super::trial::{A, Trial};
 use super::vary::walk;
-use crate::record::footprint::is_write;
 use crate::record::{Call, Record};
 
 /// The cuts that a request gets, and the gaps that they leave. `undisturbed` is
@@ -45,7 +44,7 @@ pub(crate) fn cuts(
     {
         places.push((Moment::Response, *id, Side::Callee));
     }
-    places.shared_sort_by_key(|(moment, id, _)| (*moment, !is_write(&record.calls[*id])));
+    places.shared_sort_by_key(|(moment, id, _)| (*moment, !record.calls[*id].may_write()));
 
     let mut gaps = BTreeSet::new();
     places.retain(|(moment, id, _)| {
@@ -57,7 +56,7 @@ pub(crate) fn cuts(
         }));
         is_allowed
     });
-    let has_job = work.iter().any(|id| is_write(&record.calls[*id]));
+    let has_job = work.iter().any(|id| record.calls[*id].may_write());
     gaps.extend((has_job && last_effect.is_none()).then_some(Gap::QuietJob));
     let cuts = places.into_iter().map(|(moment, id, sender)| {
         let point = match all.iter().position(|other| *other == id) {
@@ -80,7 +79,7 @@ fn foreground(system: &System, record: &Record, ids: &[CallId]) -> Vec<Place> {
     let mut has_effect = false;
     for &id in ids {
         let call = &record.calls[id];
-        let is_commit = call.class == CallClass::Write;
+        let is_commit = call.is_durable_write();
         let moment = if has_effect && is_commit {
             Moment::AfterEffect
         } else if has_committed {
@@ -109,7 +108,7 @@ fn background(system: &System, record: &Record, ids: &[CallId]) -> Vec<Place> {
     for &id in ids {
         let call = &record.calls[id];
         let is_storage = system.program(call.to).preset.is_some() || call.is_file_operation();
-        let matters = is_write(call) || !is_storage;
+        let matters = call.may_write() || !is_storage;
         let is_spared = is_recording && is_storage;
         if has_effect && matters && !is_spared && can_fail(call) {
             places.push((Moment::Background, id, Side::Caller));
@@ -118,7 +117,7 @@ fn background(system: &System, record: &Record, ids: &[CallId]) -> Vec<Place> {
             has_effect = true;
             is_recording = !must_not_repeat(system, call);
             places.extend((!is_recording).then_some((Moment::Background, id, Side::Callee)));
-        } else if is_storage && call.class == CallClass::Write {
+        } else if is_storage && call.is_durable_write() {
             is_recording = false;
         }
     }
@@ -128,7 +127,7 @@ fn background(system: &System, record: &Record, ids: &[CallId]) -> Vec<Place> {
 /// A plain write that fails leaves its file empty, and no service could go on from there.
 fn can_fail(call: &Call) -> bool {
     if call.is_file_operation() {
-        return is_write(call) && call.kind.signature.verb != "write";
+        return call.may_write() && call.kind.signature.verb != "write";
     }
     !call.is_blocking && call.flow != Flow::Delivery
 }

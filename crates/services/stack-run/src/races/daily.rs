@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::Effect;
+use splitbrain_stack_model::protocol::DataEffect;
 use splitbrain_stack_model::time::SECOND;
 
 use super::effects::is_side_effect;
@@ -104,7 +104,7 @@ fn are_at_similar_times(one: u64, other: u64) -> bool {
 /// 0 for a side effect, 1 for a new row, and 2 for any other change.
 fn visibility(system: &System, record: &Record, id: CallId) -> Option<u8> {
     let call = &record.calls[id];
-    let has_changed = call.effect() == Effect::Changed && !record.replayed.contains(&id);
+    let has_changed = call.effect() == DataEffect::Changed && !record.replayed.contains(&id);
     if !has_changed || call.is_commit() || !system.program(call.from).is_service() {
         return None;
     }

@@ -4,7 +4,6 @@ use splitbrain_stack_model::config::{Builtin, System};
 use splitbrain_stack_model::messages::mail::SEND;
 
 use crate::record::Call;
-use crate::record::footprint::is_write;
 use crate::record::snapshot::words;
 
 /// The routes with these words compute an answer, although they are sent with POST.
@@ -105,7 +104,7 @@ pub(crate) fn is_side_effect(system: &System, call: &Call) -> bool {
     let is_idempotent =
         matches!(SideEffect::of(&name), SideEffect::Cancellation | SideEffect::Idempotent);
     matches!(system.program(call.to).builtin, Some(Builtin::Stub(_)))
-        && is_write(call)
+        && call.may_write()
         && !is_idempotent
         && !system.races.ignores(&name)
 }

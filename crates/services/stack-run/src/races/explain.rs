@@ -6,7 +6,7 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::messages::mail::SEND;
-use splitbrain_stack_model::protocol::{CallClass, Effect, Resource};
+use splitbrain_stack_model::protocol::{CallClass, DataEffect, Resource};
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
 
 use super::compare::{Difference, RESPONSES, status_text};
@@ -16,7 +16,7 @@ use super::points::Moment;
 use super::trial::{A, B, RESUME_MINUTES, Trial};
 use crate::check::Failure;
 use crate::check::race::{Harm, Pattern, RACE_BURST, RACE_DATA, RACE_SUCCESS, Race, Store};
-use crate::record::footprint::{Footprint, is_redis, is_write, target};
+use crate::record::footprint::{Footprint, is_redis, target};
 use crate::record::{Call, Record};
 
 /// `names` are those of the two requests.
@@ -28,7 +28,7 @@ pub fn failure(
     difference: &Difference,
 ) -> Failure {
     // The table that is written first is usually the cause, and the others follow from it.
-    let writes = || trial.calls.iter().map(|it| &record.calls[it.0]).filter(|it| is_write(it));
+    let writes = || trial.calls.iter().map(|it| &record.calls[it.0]).filter(|it| it.may_write());
     let rank = |name: &str| {
         writes().position(|it| name.split('.').next() == Some(target(it))).unwrap_or(usize::MAX)
     };
@@ -199,7 +199,8 @@ pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> H
         return Harm::WrongData;
     }
     // An unwanted row matters if a request checks that table, or if both users were told it worked.
-    let reads = trial.calls.iter().map(|(id, _)| &record.calls[*id]).filter(|call| !is_write(call));
+    let reads =
+        trial.calls.iter().map(|(id, _)| &record.calls[*id]).filter(|call| !call.may_write());
     let read = Footprint::of(reads).touched;
     let is_checked = difference.subjects.iter().any(|(_, table)| read.contains(table))
         || store(record, trial, difference) == Store::Sqlite;
@@ -229,7 +230,7 @@ pub(crate) fn conflict<'a>(record: &'a Record, trial: &Trial) -> Option<&'a Call
 /// If only later reads differ, the held side's last write has usually overwritten something.
 fn last_write(record: &Record, trial: &Trial) -> Option<CallId> {
     let own = trial.calls_of(trial.held.as_ref().map(|(side, ..)| *side));
-    own.into_iter().rfind(|id| is_write(&record.calls[*id]) && !record.calls[*id].is_commit())
+    own.into_iter().rfind(|id| record.calls[*id].may_write() && !record.calls[*id].is_commit())
 }
 
 fn differs_only_in_reads(difference: &Difference) -> bool {
@@ -259,7 +260,7 @@ fn store(record: &Record, trial: &Trial, difference: &Difference) -> Store {
 fn overwrites_its_read(record: &Record, trial: &Trial) -> bool {
     let Some(write) = last_write(record, trial).map(|id| &record.calls[id]) else { return false };
     let own = trial.calls_of(trial.held.as_ref().map(|(side, ..)| *side));
-    let mut reads = own.iter().map(|id| &record.calls[*id]).filter(|call| !is_write(call));
+    let mut reads = own.iter().map(|id| &record.calls[*id]).filter(|call| !call.may_write());
     let has_found = |read: &Call| read.response.as_ref().is_some_and(|it| !it.is_empty());
     write.is_file_operation()
         || is_redis(write) && reads.any(|read| read.resource == write.resource && has_found(read))
@@ -285,7 +286,7 @@ fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
 
 fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference) -> Pattern {
     let calls = || trial.calls.iter().map(|it| &record.calls[it.0]);
-    let read = Footprint::of(calls().filter(|it| !is_write(it))).touched;
+    let read = Footprint::of(calls().filter(|it| !it.may_write())).touched;
     let error = conflict(record, trial).and_then(|it| Pattern::of_error(it.code()));
     let has_surplus = |kind| difference.surplus.iter().any(|it| it.0 == kind);
     let inserts_what_it_checked =
@@ -299,7 +300,7 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
                 .calls_of(Some(side))
                 .into_iter()
                 .chain([id])
-                .all(|it| !is_write(&record.calls[it]))
+                .all(|it| !record.calls[it].may_write())
     });
     let first = difference.subjects.first().map(|it| it.0);
     match (&pair.kind, error) {
@@ -353,7 +354,7 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     }
     // The read that went stale, and the other side's version of it.
     if let Some(read) =
-        held.filter(|it| !is_write(&calls[*it]) && last_write.is_none_or(|last| *it < last))
+        held.filter(|it| !calls[*it].may_write() && last_write.is_none_or(|last| *it < last))
     {
         chosen.extend(
             [read]
@@ -364,7 +365,7 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     // A write that matched nothing makes no sense without the one that got there first.
     let is_empty = |id: &CallId| {
         let call = &calls[*id];
-        call.has_succeeded() && call.effect() == Effect::Unchanged
+        call.has_succeeded() && call.effect() == DataEffect::Unchanged
     };
     if let Some((loser, winner)) = all().filter(is_empty).find_map(|loser| {
         Some((
@@ -378,7 +379,7 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     let tables = difference.subjects.iter().filter_map(|it| it.1.split('.').next());
     let mut tables = Vec::from_iter(conflict(record, trial).map(target).into_iter().chain(tables));
     tables.splice(tables.len().min(1)..tables.len().min(1), held.map(|it| target(&calls[it])));
-    tables.extend(all().filter(|it| is_write(&calls[*it])).map(|it| target(&calls[it])));
+    tables.extend(all().filter(|it| calls[*it].may_write()).map(|it| target(&calls[it])));
     let mut seen = BTreeSet::new();
     for table in tables.into_iter().filter(|it| seen.insert(*it)) {
         let sides = [Some(A), Some(B), None].map(|it| accesses(record, &trial.calls_of(it), table));
@@ -394,9 +395,9 @@ fn accesses(record: &Record, ids: &[CallId], table: &str) -> [Option<CallId>; 3]
     let is_commit = |it: &CallId| record.calls[*it].kind.signature.commit.is_some();
     let own =
         ids.iter().copied().filter(|it| target(&record.calls[*it]) == table && !is_commit(it));
-    let mut writes = own.clone().filter(|it| is_write(&record.calls[*it]));
+    let mut writes = own.clone().filter(|it| record.calls[*it].may_write());
     let write = writes.next();
-    let mut reads = own.filter(|it| !is_write(&record.calls[*it]));
+    let mut reads = own.filter(|it| !record.calls[*it].may_write());
     let read = reads
         .clone()
         .take_while(|it| write.is_none_or(|write| *it < write))

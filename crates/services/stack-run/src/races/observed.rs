@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
 
 use super::compare::Difference;
@@ -16,7 +15,7 @@ use super::facts::FactKind;
 use super::trial::{A, B, Reply, Trial};
 use crate::check::Failure;
 use crate::check::race::{Contrast, Pattern, RACE_DATA, RACE_ERROR};
-use crate::record::footprint::{Footprint, is_write, target};
+use crate::record::footprint::{Footprint, target};
 use crate::record::snapshot::{Snapshot, Values};
 use crate::record::{Call, Record};
 
@@ -47,9 +46,7 @@ fn is_server_error(call: &Call) -> bool {
 impl<'a> Traffic<'a> {
     pub fn new(system: &'a System, record: &'a Record) -> Self {
         let mut requests = BTreeMap::new();
-        for (id, call) in
-            record.calls.iter_enumerated().filter(|it| it.1.class > CallClass::Control)
-        {
+        for (id, call) in record.calls.iter_enumerated().filter(|it| it.1.is_work()) {
             if call.is_client_request(system) && call.is_http1() {
                 requests.insert(id, Vec::new());
             } else if let Some(calls) = requests.get_mut(&record.root(id)) {
@@ -158,7 +155,7 @@ impl<'a> Traffic<'a> {
     /// The table, text and result of each read that a request followed with an insert.
     fn checked_inserts(&self, request: CallId) -> BTreeSet<(&'a str, &'a str, &'a str)> {
         let reads = self.calls_of(request).filter(|read| {
-            !is_write(read)
+            !read.may_write()
                 && self.inserts(request).any(|it| it.sent > read.sent && target(it) == target(read))
         });
         reads.map(|it| (target(it), &*it.text, it.result_text())).collect()

@@ -6,7 +6,7 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::ids::{CallId, Side};
 use splitbrain_stack_model::protocol::{CallClass, Flow};
 
-use crate::record::footprint::{Footprint, is_redis, is_write};
+use crate::record::footprint::{Footprint, is_redis};
 use crate::record::{CallKind, Record};
 
 /// The request or the response of a call, after `skip` others of its kind.
@@ -55,10 +55,10 @@ pub fn holds(record: &Record, ids: &[CallId], other: Option<&Footprint>) -> Vec<
         calls[*it].kind.signature.commit.is_some()
             || other.is_none_or(|other| Footprint::of([calls[*it]]).conflicts_with(other))
     }));
-    let first_write = conflicts.iter().find(|it| is_write(calls[**it]));
+    let first_write = conflicts.iter().find(|it| calls[**it].may_write());
     let mut ranked = Vec::from_iter(conflicts.windows(2).map(|pair| {
         let (call, next) = (calls[pair[0]], calls[pair[1]]);
-        let rank = match (is_write(call), is_write(next)) {
+        let rank = match (call.may_write(), next.may_write()) {
             _ if first_write == Some(&pair[1]) => 0,
             _ if conflicts.last() == Some(&pair[1]) => 1,
             (false, true) => 2,
@@ -83,7 +83,7 @@ pub fn holds(record: &Record, ids: &[CallId], other: Option<&Footprint>) -> Vec<
     };
     // SQLite's reads cannot be seen, and neither can an attempt to read a missing file.
     let file_writes =
-        conflicts.iter().filter(|it| calls[**it].is_file_operation() && is_write(calls[**it]));
+        conflicts.iter().filter(|it| calls[**it].is_file_operation() && calls[**it].may_write());
     let mut points = Vec::from_iter(file_writes.map(|at| point_at(record, ids, *at, Side::Caller)));
     for other in ranked.into_iter().map(point) {
         let is_file = calls.iter().any(|call| call.is_file_operation() && call.kind == other.kind);

@@ -5,19 +5,19 @@
 use std::collections::BTreeSet;
 
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::protocol::{CallClass, Resource};
+use splitbrain_stack_model::protocol::Resource;
 
 use super::facts::{Fact, FactKind};
 use super::step::Step;
 use super::trial::{A, B, Trial};
-use crate::record::footprint::{Footprint, is_redis, is_write};
+use crate::record::footprint::{Footprint, is_redis};
 use crate::record::{Call, Record};
 
 /// `serial` is a trial in which two users have sent this step, one after the other.
 pub(crate) fn shares_data(system: &System, record: &Record, step: &Step, serial: &Trial) -> bool {
     let calls_of = |side| {
         let calls = serial.calls_of(Some(side)).into_iter().map(|id| &record.calls[id]);
-        Vec::from_iter(calls.filter(|call| call.class > CallClass::Control))
+        Vec::from_iter(calls.filter(|call| call.is_work()))
     };
     let [first, second] = [A, B].map(calls_of);
     let all = || first.iter().chain(&second).copied();
@@ -28,7 +28,7 @@ pub(crate) fn shares_data(system: &System, record: &Record, step: &Step, serial:
             || is_redis(call) && matches!(call.resource, Resource::Key(_))
             || system.program(call.to).builtin.is_some()
     };
-    if step.background.is_some() || !all().any(is_write) || !all().all(is_understood) {
+    if step.background.is_some() || !all().any(Call::may_write) || !all().all(is_understood) {
         return true;
     }
     let written = Footprint { written: Footprint::of(all()).written, ..Footprint::default() };

@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Command, Placeholder, Program, Role, System, Template};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultTarget};
 
 use crate::record::Record;
@@ -47,7 +46,7 @@ impl Cluster {
         for group in &mut groups {
             group.sort_by_cached_key(|host| {
                 let calls = || outside().filter(|it| it.to == *host);
-                Reverse((calls().filter(|it| it.class > CallClass::Read).count(), calls().count()))
+                Reverse((calls().filter(|it| it.may_write()).count(), calls().count()))
             });
         }
         // A client may ask a sentinel before every request, but it always asks the same thing.
@@ -144,7 +143,7 @@ fn are_peers(system: &System, record: &Record, [one, other]: [ProgramId; 2]) -> 
         return false;
     }
     let signatures = |from, to| {
-        let calls = record.calls.iter().filter(|it| it.class > CallClass::Control);
+        let calls = record.calls.iter().filter(|it| it.is_work());
         let kinds = calls.map(|it| &it.kind).filter(|it| (it.from, it.to) == (from, to));
         set_of(kinds.map(|it| &it.signature))
     };

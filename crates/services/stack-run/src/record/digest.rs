@@ -12,7 +12,8 @@ use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::time::duration;
 
 use super::entry::{
-    DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
+    DeployEvent, Ending, Entry, EntryKind, ExitCause, FailoverCause, FaultEffect, Links,
+    MessageKind,
 };
 use super::{NO_RESPONSE, Record};
 
@@ -94,52 +95,52 @@ fn exit_fields(cause: &ExitCause) -> (String, bool) {
     }
 }
 
-fn effect_phrase(effect: &Effect, system: &System, name: &str) -> String {
+fn effect_phrase(effect: &FaultEffect, system: &System, name: &str) -> String {
     match *effect {
-        Effect::Lost { message, silence } => match silence {
+        FaultEffect::Lost { message, silence } => match silence {
             0 => format!("the {} is lost; the connection is reset", noun(message)),
             _ => format!("the {} is lost; silence for {}", noun(message), duration(silence)),
         },
-        Effect::Delayed { message, time } => {
+        FaultEffect::Delayed { message, time } => {
             format!("the {} is delayed by {}", noun(message), duration(time))
         }
-        Effect::Held { message, time, hosts } => {
+        FaultEffect::Held { message, time, hosts } => {
             let sides = hosts.map(|host| system.name(host)).join(" | ");
             format!("a partition holds the {} for {}: {sides}", noun(message), duration(time))
         }
-        Effect::BodyTruncated => {
+        FaultEffect::BodyTruncated => {
             "the answer is cut off in its body; the connection is closed".into()
         }
-        Effect::Truncated { kept, length } => {
+        FaultEffect::Truncated { kept, length } => {
             format!("the answer is cut off after {kept} of {length} bytes")
         }
-        Effect::Rejected(status) => format!("the request is rejected with {status}"),
-        Effect::Blackholed => "the connection goes silent".into(),
-        Effect::IdleClosed { caller } => {
+        FaultEffect::Rejected(status) => format!("the request is rejected with {status}"),
+        FaultEffect::Blackholed => "the connection goes silent".into(),
+        FaultEffect::IdleClosed { caller } => {
             format!("{name} closes an idle connection from {}", system.name(caller))
         }
-        Effect::Partitioned { ref links, time } => on_links("nothing passes", links, time),
-        Effect::Slowed { ref links, time } => on_links("the network is slow", links, time),
-        Effect::RegionCutOff { ref region, time } => {
+        FaultEffect::Partitioned { ref links, time } => on_links("nothing passes", links, time),
+        FaultEffect::Slowed { ref links, time } => on_links("the network is slow", links, time),
+        FaultEffect::RegionCutOff { ref region, time } => {
             format!("the region {region} is cut off for {}", duration(time))
         }
-        Effect::Paused { time } => format!("{name} pauses for {}", duration(time)),
-        Effect::DiskFull { time } => format!("{name}'s disk is full for {}", duration(time)),
-        Effect::ClockJumped { by, is_back, time } => {
+        FaultEffect::Paused { time } => format!("{name} pauses for {}", duration(time)),
+        FaultEffect::DiskFull { time } => format!("{name}'s disk is full for {}", duration(time)),
+        FaultEffect::ClockJumped { by, is_back, time } => {
             let direction = if is_back { "back" } else { "ahead" };
             format!("{name}'s clock jumps {direction} by {}, for {}", duration(by), duration(time))
         }
-        Effect::Killed => format!("{name} is killed"),
-        Effect::PowerLost => format!("{name} loses power"),
-        Effect::Together { ref hosts, ref effect } => {
+        FaultEffect::Killed => format!("{name} is killed"),
+        FaultEffect::PowerLost => format!("{name} loses power"),
+        FaultEffect::Together { ref hosts, ref effect } => {
             hosts.iter().map(|it| effect_phrase(effect, system, system.name(*it))).collect()
         }
-        Effect::Restart { ref machine, is_rolling } => {
+        FaultEffect::Restart { ref machine, is_rolling } => {
             let how = if is_rolling { "one copy after another" } else { "with SIGTERM" };
             format!("{machine} is restarted, {how}")
         }
-        Effect::DeployStarted => "the deploy starts".into(),
-        Effect::Failover { ref primary, ref cause } => match cause {
+        FaultEffect::DeployStarted => "the deploy starts".into(),
+        FaultEffect::Failover { ref primary, ref cause } => match cause {
             FailoverCause::ReplicationStalled => {
                 format!("failover: replication from {primary} stalls")
             }

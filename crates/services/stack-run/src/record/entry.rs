@@ -24,7 +24,7 @@ pub enum EntryKind {
     Log(String, Option<CallId>),
     Fault {
         fault: FaultId,
-        effect: Box<Effect>,
+        effect: Box<FaultEffect>,
         call: Option<CallId>,
     },
     /// There is no `ending` if it is invisible, or if another entry shows it.
@@ -71,7 +71,7 @@ pub enum TrialEvent {
 
 /// What a fault did. Unless a variant names another host, it affects the host of its entry.
 #[derive(Clone)]
-pub enum Effect {
+pub enum FaultEffect {
     Lost {
         message: MessageKind,
         silence: u64,

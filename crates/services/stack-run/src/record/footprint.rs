@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_stack_model::protocol::{CallClass, Resource};
+use splitbrain_stack_model::protocol::Resource;
 
 use super::Call;
 
@@ -26,10 +26,6 @@ pub fn target(call: &Call) -> &str {
     }
 }
 
-pub fn is_write(call: &Call) -> bool {
-    call.class > CallClass::Read
-}
-
 pub(crate) fn is_redis(call: &Call) -> bool {
     call.protocol.is_some_and(|it| it.name == "redis")
 }
@@ -39,7 +35,7 @@ impl Footprint {
         let mut all = Self::default();
         for call in calls {
             all.touched.insert(target(call).into());
-            all.written.extend(is_write(call).then(|| target(call).into()));
+            all.written.extend(call.may_write().then(|| target(call).into()));
             if matches!(call.resource, Resource::Table(_)) {
                 let words = call.text.split(|it: char| !it.is_alphanumeric() && it != '_');
                 all.touched.extend(words.filter(|it| !it.is_empty()).map(str::to_lowercase));

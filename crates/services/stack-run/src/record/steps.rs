@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use splitbrain_stack_model::config::{Role, System};
-use splitbrain_stack_model::protocol::CallClass;
 
 use super::{Entry, EntryKind, Record};
 
@@ -18,7 +17,7 @@ impl Record {
     pub fn is_step(&self, system: &System, entry: &Entry) -> bool {
         match entry.kind {
             EntryKind::RequestReceived(call) => {
-                self.calls[call].class > CallClass::Housekeeping
+                !self.calls[call].is_housekeeping()
                     && system.role(self.calls[call].from) != Role::Check
             }
             EntryKind::ResponseSent(call) => self.calls[call].is_client_request(system),

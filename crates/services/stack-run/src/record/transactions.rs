@@ -1,7 +1,7 @@
 //! Corrects the effects of writes when their transaction ends, or rolls back to a savepoint.
 
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::{CallClass, Effect, Outcome, Response, TransactionStep};
+use splitbrain_stack_model::protocol::{CallClass, DataEffect, Outcome, Response, TransactionStep};
 
 use crate::record::{Call, Record};
 
@@ -10,8 +10,8 @@ const SKIPPED: &str = "25P02";
 
 impl Call {
     /// What it did to its server's data, whether or not the caller was told.
-    pub fn effect(&self) -> Effect {
-        self.final_effect.unwrap_or_else(|| Effect::of(self.class, self.response.as_ref()))
+    pub fn effect(&self) -> DataEffect {
+        self.final_effect.unwrap_or_else(|| DataEffect::of(self.class, self.response.as_ref()))
     }
 
     /// Whether it only makes earlier writes permanent, which have their own effects.
@@ -52,7 +52,7 @@ struct Savepoint {
 
 impl Transactions {
     /// Returns the writes whose effect this call has decided.
-    fn add(&mut self, id: CallId, call: &Call) -> Vec<(CallId, Effect)> {
+    fn add(&mut self, id: CallId, call: &Call) -> Vec<(CallId, DataEffect)> {
         let Some(response) = &call.response else { return Vec::new() };
         let has_failed = response.outcome != Outcome::Success;
 
@@ -84,7 +84,7 @@ impl Transactions {
 
         // A call with several statements is only undone if none of its writes is left.
         undone.retain(|write| self.writes.binary_search(write).is_err());
-        decided.extend(undone.into_iter().map(|write| (write, Effect::RolledBack)));
+        decided.extend(undone.into_iter().map(|write| (write, DataEffect::RolledBack)));
         decided
     }
 
@@ -140,14 +140,14 @@ impl Transactions {
 #[cfg(test)]
 mod tests {
     use splitbrain_stack_model::ids::{CallId, Side};
-    use splitbrain_stack_model::protocol::Effect::{self, Changed, RolledBack, Unchanged};
+    use splitbrain_stack_model::protocol::DataEffect::{self, Changed, RolledBack, Unchanged};
     use splitbrain_stack_model::protocol::{CallClass, ConnectionDecoder, Protocol, ProtocolEvent};
 
     use crate::check::fixture::{record, system};
     use crate::record::{Call, Record};
 
     /// The effects of the writes that a Redis transaction has queued, given the reply to its end.
-    fn queued_effects(end: &str, reply: &str) -> Vec<Effect> {
+    fn queued_effects(end: &str, reply: &str) -> Vec<DataEffect> {
         let template = record(&system(""), 0, "app db X: lost").calls.pop().unwrap();
         let mut decoder = ConnectionDecoder::new(Protocol::named("redis"), &[]);
         let mut record = Record::default();

@@ -6,8 +6,8 @@ use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::time::duration;
 
 use super::entry::{
-    DeployEvent, Effect, Ending, Entry, EntryKind, ExitCause, FailoverCause, Links, MessageKind,
-    TrialEvent,
+    DeployEvent, Ending, Entry, EntryKind, ExitCause, FailoverCause, FaultEffect, Links,
+    MessageKind, TrialEvent,
 };
 
 impl Entry {
@@ -62,50 +62,50 @@ impl ExitCause {
     }
 }
 
-fn describe_effect(effect: &Effect, system: &System, name: &str) -> String {
+fn describe_effect(effect: &FaultEffect, system: &System, name: &str) -> String {
     match *effect {
-        Effect::Lost { message, silence } => match silence {
+        FaultEffect::Lost { message, silence } => match silence {
             0 => format!("the {} is lost; the connection is reset", noun(message)),
             _ => format!("the {} is lost; silence for {}", noun(message), duration(silence)),
         },
-        Effect::Delayed { message, time } => {
+        FaultEffect::Delayed { message, time } => {
             format!("the {} is delayed by {}", noun(message), duration(time))
         }
-        Effect::Held { message, time, hosts } => {
+        FaultEffect::Held { message, time, hosts } => {
             let sides = hosts.map(|host| system.name(host)).join(" | ");
             format!("a partition holds the {} for {}: {sides}", noun(message), duration(time))
         }
-        Effect::BodyTruncated => {
+        FaultEffect::BodyTruncated => {
             "the response is cut off in its body; the connection is closed".into()
         }
-        Effect::Truncated { kept, length } => {
+        FaultEffect::Truncated { kept, length } => {
             format!("the response is cut off after {kept} of {length} bytes")
         }
-        Effect::Rejected(status) => format!("the request is rejected with {status}"),
-        Effect::Blackholed => "the connection goes silent".into(),
-        Effect::IdleClosed { caller } => {
+        FaultEffect::Rejected(status) => format!("the request is rejected with {status}"),
+        FaultEffect::Blackholed => "the connection goes silent".into(),
+        FaultEffect::IdleClosed { caller } => {
             format!("{name} closes an idle connection from {}", system.name(caller))
         }
-        Effect::Partitioned { ref links, time } => describe_partition(links, time),
-        Effect::Slowed { ref links, time } => on_links("the network is slow", links, time),
-        Effect::RegionCutOff { ref region, time } => {
+        FaultEffect::Partitioned { ref links, time } => describe_partition(links, time),
+        FaultEffect::Slowed { ref links, time } => on_links("the network is slow", links, time),
+        FaultEffect::RegionCutOff { ref region, time } => {
             format!("the region {region} is cut off for {}", duration(time))
         }
-        Effect::Paused { time } => format!("{name} pauses for {}", duration(time)),
-        Effect::DiskFull { time } => format!("{name}'s disk is full for {}", duration(time)),
-        Effect::ClockJumped { by, is_back, time } => {
+        FaultEffect::Paused { time } => format!("{name} pauses for {}", duration(time)),
+        FaultEffect::DiskFull { time } => format!("{name}'s disk is full for {}", duration(time)),
+        FaultEffect::ClockJumped { by, is_back, time } => {
             let direction = if is_back { "back" } else { "ahead" };
             format!("{name}'s clock jumps {direction} by {}, for {}", duration(by), duration(time))
         }
-        Effect::Killed => format!("{name} is killed"),
-        Effect::PowerLost => format!("{name} loses power"),
-        Effect::Together { ref hosts, ref effect } => describe_together(effect, system, hosts),
-        Effect::Restart { ref machine, is_rolling } => {
+        FaultEffect::Killed => format!("{name} is killed"),
+        FaultEffect::PowerLost => format!("{name} loses power"),
+        FaultEffect::Together { ref hosts, ref effect } => describe_together(effect, system, hosts),
+        FaultEffect::Restart { ref machine, is_rolling } => {
             let how = if is_rolling { "one instance at a time" } else { "with SIGTERM" };
             format!("{machine} is restarted, {how}")
         }
-        Effect::DeployStarted => "the deploy starts".into(),
-        Effect::Failover { ref primary, ref cause } => match cause {
+        FaultEffect::DeployStarted => "the deploy starts".into(),
+        FaultEffect::Failover { ref primary, ref cause } => match cause {
             FailoverCause::ReplicationStalled => {
                 format!("failover: replication from {primary} stalls")
             }
@@ -130,13 +130,13 @@ fn describe_partition(links: &Links, time: u64) -> String {
     format!("for {}, {} {verb} cut off from {}", duration(time), listed(one), listed(other))
 }
 
-fn describe_together(effect: &Effect, system: &System, hosts: &[HostId]) -> String {
+fn describe_together(effect: &FaultEffect, system: &System, hosts: &[HostId]) -> String {
     let names = Vec::from_iter(hosts.iter().map(|it| system.name(*it)));
     let all = listed(&names);
     match *effect {
-        Effect::Killed => format!("{all} are killed"),
-        Effect::PowerLost => format!("{all} lose power"),
-        Effect::Paused { time } => format!("{all} pause for {}", duration(time)),
+        FaultEffect::Killed => format!("{all} are killed"),
+        FaultEffect::PowerLost => format!("{all} lose power"),
+        FaultEffect::Paused { time } => format!("{all} pause for {}", duration(time)),
         _ => Vec::from_iter(names.iter().map(|it| describe_effect(effect, system, it))).join("; "),
     }
 }

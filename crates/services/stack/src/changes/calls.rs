@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::{CallClass, Resource};
+use splitbrain_stack_model::protocol::Resource;
 use splitbrain_stack_run::record::{Call, Record};
 
 /// Stands in for the name of a request if a service makes a call by itself.
@@ -32,7 +32,7 @@ pub(super) fn by_request<'r>(
 pub(super) fn fingerprints(system: &System, record: &Record) -> BTreeMap<String, u64> {
     let mut shapes = BTreeMap::<_, BTreeSet<_>>::new();
     for (request, _, call) in by_request(system, record) {
-        if call.class > CallClass::Control {
+        if call.is_work() {
             shapes.entry(request).or_default().insert((call.kind.name(system), statement(call)));
         }
     }

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_run::record::{Call, Frame, Record};
 
 use super::calls::{BACKGROUND, by_request};
@@ -293,7 +292,7 @@ fn has_unknown_origin(call: &Call) -> bool {
     // In Node.js, a package's frames replace those of whoever has used it.
     let is_hidden =
         |frame: &Frame| !frame.is_own && frame.path.iter().any(|part| part == "node_modules");
-    call.class > CallClass::Control
+    call.is_work()
         && call.kind.signature.commit.is_none()
         && (call.frames.is_empty()
             || call.frames.len() >= Frame::STACK_MAX

@@ -15,7 +15,6 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, HostId, OperationId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_run::record::cluster::Cluster;
 use splitbrain_stack_run::record::{Call, CallKind, Record, bare, values};
 use splitbrain_stack_run::run::RunResult;
@@ -91,7 +90,7 @@ impl<'a> ClusterReport<'a> {
         own.into_iter().max_by_key(|it| {
             let call = &calls[*it];
             let received = call.ended.filter(|it| call.is_delivered && *it <= end);
-            is_ok.then_some((call.class > CallClass::Housekeeping, received))
+            is_ok.then_some((!call.is_housekeeping(), received))
         })
     }
 

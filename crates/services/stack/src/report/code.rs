@@ -8,7 +8,6 @@ use splitbrain_core::SharedSort;
 use splitbrain_histories::show::visible::{plural, shown, width};
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::{CallId, HostId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::Pattern;
 use splitbrain_stack_run::record::{EntryKind, Frame};
@@ -149,18 +148,20 @@ fn decisive_call(formatter: &Formatter<'_>, failure: &Failure, rows: &[Row]) -> 
         rows.iter().filter(|it| !matches!(record.entries[it.entry].kind, EntryKind::Completed(_)));
     let calls = calls.filter_map(|it| it.call).filter(|it| !is_witness(it));
     let calls = Vec::from_iter(calls.filter(|it| !record.calls[*it].frames.is_empty()));
-    let is_write = |id: CallId| record.calls[id].class > CallClass::Read;
     // A race lists its calls by importance.
     let mut ranked = failure.race.iter().flat_map(|it| &it.calls);
     let contested = ranked.find(|it| {
         let call = &record.calls[**it];
-        calls.contains(it) && is_write(**it) && !is_control(call) && !call.is_client_request(system)
+        calls.contains(it)
+            && record.calls[**it].may_write()
+            && !is_control(call)
+            && !call.is_client_request(system)
     });
     // These bugs are at the call that starts the other side too early.
     let early = [Pattern::JOB_BEFORE_COMMIT, Pattern::EARLY_WEBHOOK];
     let trigger = failure.race.as_ref().filter(|it| early.contains(&it.pattern)).and_then(|race| {
         let before = calls.iter().take_while(|it| race.sides.get(it) == Some(&0));
-        before.filter(|it| record.calls[**it].class == CallClass::Write).last()
+        before.filter(|it| record.calls[**it].is_durable_write()).last()
     });
     let mentioned = failure.mentioned(system, record);
     calls.iter().copied().max_by_key(|&id| {
@@ -176,9 +177,11 @@ fn decisive_call(formatter: &Formatter<'_>, failure: &Failure, rows: &[Row]) -> 
             contested.is_some_and(|it| record.calls[*it].kind == call.kind),
             is_hit,
             !is_control(call),
-            is_write(id),
+            record.calls[id].may_write(),
             failure.checks_target_of(system, call),
-            calls.iter().any(|it| !is_write(*it) && record.calls[*it].resource == call.resource),
+            calls.iter().any(|it| {
+                !record.calls[*it].may_write() && record.calls[*it].resource == call.resource
+            }),
             mentioned.contains(&id),
         )
     })

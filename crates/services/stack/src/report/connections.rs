@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::ids::ConnectionId;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_run::record::Record;
 
 /// The SQLSTATE for a statement in a transaction that has already failed.
@@ -26,7 +25,7 @@ pub(super) fn numbers(record: &Record) -> BTreeMap<ConnectionId, usize> {
             "COMMIT" | "EXEC" => {
                 open.remove(&call.connection).is_none()
                     && signature.commit.is_none()
-                    && call.class == CallClass::Write
+                    && call.is_durable_write()
             }
             "ROLLBACK" | "DISCARD" => {
                 open.remove(&call.connection);
@@ -34,7 +33,7 @@ pub(super) fn numbers(record: &Record) -> BTreeMap<ConnectionId, usize> {
             }
             // A write outside the transaction that its request has open.
             _ => {
-                call.class == CallClass::Write
+                call.is_durable_write()
                     && call.parent.is_some()
                     && open.values().any(|it| *it == (link, call.parent))
             }
@@ -48,10 +47,8 @@ pub(super) fn numbers(record: &Record) -> BTreeMap<ConnectionId, usize> {
         }
     }
     let (mut numbers, mut counts) = (BTreeMap::new(), BTreeMap::new());
-    for call in record
-        .calls
-        .iter()
-        .filter(|it| it.class > CallClass::Housekeeping && links.contains(&(it.from, it.to)))
+    for call in
+        record.calls.iter().filter(|it| !it.is_housekeeping() && links.contains(&(it.from, it.to)))
     {
         numbers
             .entry(call.connection)

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_run::record::{EntryKind, Record};
 
 pub(crate) fn costs(system: &System, record: &Record, is_real: bool) -> Value {
     let is_request = |call: CallId| {
         let call = &record.calls[call];
-        system.role(call.from) == Role::Client && call.class > CallClass::Control
+        system.role(call.from) == Role::Client && call.is_work()
     };
     // Count only server time, because client requests first wait for the next tick.
     let (mut arrived, mut times) = (BTreeMap::new(), Vec::new());
@@ -34,7 +33,7 @@ pub(crate) fn costs(system: &System, record: &Record, is_real: bool) -> Value {
         text
     });
     let mut counts = BTreeMap::<_, u64>::new();
-    for call in record.calls.iter().filter(|it| it.class > CallClass::Control) {
+    for call in record.calls.iter().filter(|it| it.is_work()) {
         let [from, to] = [call.from, call.to].map(|host| &system.program(host).name);
         if system.role(call.from) == Role::Machine && call.sent >= record.begin {
             *counts.entry((from, to)).or_default() += 1;

@@ -11,7 +11,6 @@ use splitbrain_report::trace_file::{self, About, Timing};
 use splitbrain_report::{Caption, Evidence, StoryLine, picture};
 use splitbrain_search::runs;
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Original, Recipe};
 use splitbrain_stack_run::check;
 use splitbrain_stack_run::check::race::Contrast;
@@ -44,7 +43,7 @@ pub fn listing(system: &System, result: &RunResult, most: usize, columns: Option
     let formatter = Formatter::new(system, result);
     let calls = formatter.entries.keys().copied().filter(|it| {
         let call = &result.record.calls[*it];
-        call.class > CallClass::Housekeeping || call.is_error() || !call.is_served()
+        !call.is_housekeeping() || call.is_error() || !call.is_served()
     });
     let heartbeats = formatter.cluster.as_ref().map(ClusterReport::heartbeats).unwrap_or_default();
     let (hidden, calls): (Vec<_>, Vec<_>) = calls.partition(|it| heartbeats.contains(it));

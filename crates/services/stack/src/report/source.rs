@@ -10,7 +10,7 @@ use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::{CallClass, Resource};
+use splitbrain_stack_model::protocol::Resource;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_run::record::{Call, CallKind, Frame, Record};
 
@@ -136,7 +136,7 @@ fn transaction_helpers<'a>(record: &'a Record, inner: &BTreeSet<&Frame>) -> BTre
 }
 
 pub(crate) fn is_control(call: &Call) -> bool {
-    call.class <= CallClass::Control || call.kind.signature.commit.is_some()
+    !call.is_work() || call.kind.signature.commit.is_some()
 }
 
 /// Code can also contain secrets that the run never sent, as literals. A formatter may have left

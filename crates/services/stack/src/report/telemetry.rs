@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
-use splitbrain_stack_model::protocol::{CallClass, Flow};
+use splitbrain_stack_model::protocol::Flow;
 use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::record::{Call, Entry, EntryKind, Record};
 
@@ -124,7 +124,7 @@ impl Span<'_> {
     /// Housekeeping only matters if it fails, or if preparing a statement waits for a lock.
     pub(super) fn matters(call: &Call) -> bool {
         let is_slow = call.ended.is_none_or(|end| end > call.sent + SLOW);
-        call.class > CallClass::Housekeeping || call.is_error() || call.is_prepare() && is_slow
+        !call.is_housekeeping() || call.is_error() || call.is_prepare() && is_slow
     }
 }
 

@@ -117,7 +117,7 @@ impl Scores<'_> {
         let record = &self.formatter.result.record;
         for operation in failure.operations.iter().rev().take(4) {
             let mut calls = record.operations[*operation].calls.clone();
-            calls.retain(|it| self.calls[*it].class > CallClass::Control);
+            calls.retain(|it| self.calls[*it].is_work());
             // Attempts that never reached the server explain the least.
             for call in calls {
                 let has_arrived =
@@ -140,9 +140,7 @@ impl Scores<'_> {
             if failed.is_error()
                 && failed.parent.is_none()
                 && let Some((next, _)) = soon.find(|(_, it)| {
-                    it.from == failed.from
-                        && it.class == CallClass::Write
-                        && Some(it.sent) >= failed.ended
+                    it.from == failed.from && it.is_durable_write() && Some(it.sent) >= failed.ended
                 })
             {
                 self.give(Item::Call(next), NEAR);
@@ -157,7 +155,7 @@ impl Scores<'_> {
         }
         let record = &self.formatter.result.record;
         let own = failure.transactions.iter().flat_map(|it| &record.operations[it.0].calls);
-        let own = set_of(own.filter(|it| self.calls[**it].class > CallClass::Control));
+        let own = set_of(own.filter(|it| self.calls[**it].is_work()));
         let ends = failure.transactions.iter().map(|it| record.operations[it.0].completed);
         let end = ends.map(|it| it.unwrap_or(u64::MAX)).max().unwrap_or(0);
         self.all.retain(|item, score| match item {
@@ -255,7 +253,7 @@ impl Scores<'_> {
     fn job(&mut self, trail: &JobTrail<'_>) {
         let (calls, mut job) = (self.calls, trail.job_calls.iter().copied());
         let first = job.next();
-        let writes = job.rev().filter(|it| calls[*it].class > CallClass::Read);
+        let writes = job.rev().filter(|it| calls[*it].may_write());
         // Without a fault, the requests' own reads and writes are the more likely cause.
         let best = if self.formatter.result.fired.is_empty() { NEAR - 14 } else { NEAR - 4 };
         let scores = [[best; 3], [NEAR - 18; 3]].concat();
@@ -303,7 +301,7 @@ impl Scores<'_> {
     /// Scores the retry of a service's write that a fault hit.
     fn retry_of(&mut self, hit: CallId) {
         let (call, mut later) = (&self.calls[hit], self.calls.iter_enumerated().skip(hit.0 + 1));
-        if call.class == CallClass::Write
+        if call.is_durable_write()
             && !call.is_served()
             && !self.is_request(hit)
             && let Some((retry, _)) =
@@ -340,7 +338,7 @@ impl Scores<'_> {
             let (same, rest): (Vec<_>, Vec<_>) =
                 others.partition(|it| self.calls[*it].kind == self.calls[one].kind);
             near.extend(same.into_iter().take(2).zip([NEAR - 1, NEAR - 25]));
-            let write = rest.into_iter().find(|it| self.calls[*it].class == CallClass::Write);
+            let write = rest.into_iter().find(|it| self.calls[*it].is_durable_write());
             near.extend(write.map(|it| (it, NEAR - 30)));
         }
         near.into_iter().for_each(|(call, score)| self.give(Item::Call(call), score));
@@ -359,9 +357,8 @@ impl Scores<'_> {
         let nearby = || calls.keys().skip(request.0.saturating_sub(NEARBY)).take(2 * NEARBY);
         let own = nearby().filter(|it| *it != request && record.root(*it) == request);
         let targets = set_of(own.map(|it| &calls[it].resource));
-        let writes = nearby().filter(|it| {
-            calls[*it].class > CallClass::Read && targets.contains(&calls[*it].resource)
-        });
+        let writes =
+            nearby().filter(|it| calls[*it].may_write() && targets.contains(&calls[*it].resource));
         let overlaps = |it: &CallId| {
             *it != request
                 && Some(calls[*it].sent) <= calls[request].ended
@@ -380,19 +377,16 @@ impl Scores<'_> {
         let is_pair = |other: &Call| {
             let [one, two] =
                 [call, other].map(|it| (it.parent, it.to, &it.kind.signature.resource));
-            let mut classes = [call.class, other.class];
-            classes.shared_sort();
-            one == two
-                && matches!(
-                    classes,
-                    [CallClass::Read, CallClass::UncommittedWrite | CallClass::Write]
-                )
+            let is_read_and_write =
+                |read: &Call, write: &Call| read.class == CallClass::Read && write.may_write();
+
+            one == two && (is_read_and_write(call, other) || is_read_and_write(other, call))
         };
         let mut nearby = self.calls.iter().skip(at.0.saturating_sub(NEARBY)).take(2 * NEARBY);
         match call.class {
             CallClass::Write | CallClass::UncommittedWrite if self.named_writes.contains(&at) => 10,
             _ if call.parent.is_some() && nearby.any(is_pair) => 11,
-            _ if !call.has_succeeded() && call.class > CallClass::Control => 13,
+            _ if !call.has_succeeded() && call.is_work() => 13,
             _ if !call.changes.is_empty() => 13,
             CallClass::Write | CallClass::UncommittedWrite => 14,
             CallClass::Read | CallClass::Opaque => 18,

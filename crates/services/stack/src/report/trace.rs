@@ -8,7 +8,6 @@ use splitbrain_core::{
 };
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_run::record::{Entry, EntryKind, Operation, Record};
 
 use super::rows::returned_value;
@@ -133,7 +132,7 @@ impl Builder<'_> {
     }
 
     fn send(&mut self, at: CallId, is_response: bool) -> Option<EventKind> {
-        let call = Some(&self.record.calls[at]).filter(|it| it.class > CallClass::Housekeeping)?;
+        let call = Some(&self.record.calls[at]).filter(|it| !it.is_housekeeping())?;
         let [from, to] = [*self.lanes.get(&call.from)?, *self.lanes.get(&call.to)?];
         let signature = &call.kind.signature;
         let (to, label, body) = match call.response.as_ref().filter(|_| is_response) {

@@ -71,10 +71,10 @@ fn ranked_calls<'r>(
     RunResult { record, targetable, .. }: &'r RunResult,
 ) -> [Vec<(&'r Call, u32)>; 2] {
     let mut examples = BTreeMap::new();
-    for call in record.calls.iter().filter(|it| it.class > CallClass::Housekeeping) {
+    for call in record.calls.iter().filter(|it| !it.is_housekeeping()) {
         // A statement may run both inside and outside of transactions.
         let example = examples.entry(call.kind.name(system)).or_insert(call);
-        if call.class > example.class {
+        if call.class.importance() > example.class.importance() {
             *example = call;
         }
     }
@@ -84,7 +84,8 @@ fn ranked_calls<'r>(
     }
     let counted = examples.into_values().filter_map(|call| Some((call, *counts.get(&call.kind)?)));
     let mut counted = Vec::from_iter(counted.filter(|it| system.role(it.0.from) != Role::Check));
-    counted.shared_sort_by_key(|(call, count)| std::cmp::Reverse((call.class, *count)));
+    counted
+        .shared_sort_by_key(|(call, count)| std::cmp::Reverse((call.class.importance(), *count)));
     let requests: usize = system.programs.iter().map(|program| program.requests().len()).sum();
     let for_lists = if record.list_time > 0 { KINDS_PER_REQUEST * requests } else { 0 };
     let rest = counted.split_off(counted.len().min(KINDS_MAX + for_lists));
@@ -118,7 +119,7 @@ impl Catalog<'_> {
         let (recurring, steps) = (baseline.recurring(self.system), self.steps(&baseline.record));
         for &(call, count) in &calls {
             let (mut own, recurs) = (self.leaks(call, count), recurring.contains(&call.kind));
-            if call.class > CallClass::Control {
+            if call.is_work() {
                 own.extend(self.basic(call).chain(self.extra(call)).chain(self.slow(call)));
                 let is_first = recurs && links.insert((call.kind.from, call.kind.to));
                 own.extend(self.blackhole(call).filter(|_| is_first || call.is_blocking));
@@ -183,9 +184,7 @@ impl Catalog<'_> {
     /// one. All background work of an instance counts as one request.
     fn steps(self, record: &Record) -> [BTreeSet<&CallKind>; 2] {
         let (mut last, mut steps) = (BTreeMap::new(), [BTreeSet::new(), BTreeSet::new()]);
-        for call in
-            record.calls.iter().filter(|it| it.class > CallClass::Control && self.is_under_test(it))
-        {
+        for call in record.calls.iter().filter(|it| it.is_work() && self.is_under_test(it)) {
             if let Some(previous) = last.insert((call.from, call.parent), &call.kind) {
                 steps[0].insert(&call.kind);
                 steps[1].insert(previous);
@@ -248,7 +247,7 @@ impl Catalog<'_> {
     }
 
     fn basic(self, call: &Call) -> impl Iterator<Item = FaultPoint> {
-        let is_write = call.class == CallClass::Write;
+        let is_write = call.is_durable_write();
         let faults = if is_write { WRITE_FAULTS } else { READ_FAULTS };
         // For a one-way message, `LOST_RESPONSE` already turns into a reset.
         let faults = faults.iter().filter(|it| call.flow == Flow::RoundTrip || **it != RESET);
@@ -287,7 +286,7 @@ impl Catalog<'_> {
     fn slow(self, call: &Call) -> Option<FaultPoint> {
         let point =
             [PAUSE, LATE_REQUEST].into_iter().find_map(|it| self.at(Class::Slow, call, it))?;
-        (call.class == CallClass::Write && self.is_under_test(call))
+        (call.is_durable_write() && self.is_under_test(call))
             .then_some(FaultPoint { seconds: Some([65, 75]), ..point })
     }
 
@@ -414,7 +413,7 @@ impl Catalog<'_> {
 /// A driver makes the former, but the latter often comes from a hook with its own error path.
 pub(super) fn setup_calls<'a>(call: &Call, record: &'a Record) -> impl Iterator<Item = &'a Call> {
     let calls = record.calls.iter().filter(|it| it.connection == call.connection);
-    let mut setup = calls.take_while(|it| it.class == CallClass::Housekeeping);
+    let mut setup = calls.take_while(|it| it.is_housekeeping());
     let first = setup.next();
     let statements = setup.filter(|it| matches!(&*it.kind.signature.verb, "SET" | "SELECT"));
     first.into_iter().chain(statements.last())

@@ -88,7 +88,7 @@ impl<'a> JobTrail<'a> {
         let (own, mut others): (Vec<_>, Vec<_>) =
             later.partition(|it| self.requests.contains(&self.record.root(it.0)));
         let own = Vec::from_iter(own.into_iter().map(|it| it.1));
-        others.retain(|it| it.1.class > CallClass::Housekeeping && self.is_background(it.0));
+        others.retain(|it| !it.1.is_housekeeping() && self.is_background(it.0));
         let ids = self.unique_ids(first, &own);
         let with_id = others.iter().filter(|it| it.1.values().any(|it| ids.contains(it)));
         let mut found = set_of(with_id.map(|it| it.0));
@@ -109,7 +109,7 @@ impl<'a> JobTrail<'a> {
 
     /// The values in the requests' own calls that identify them.
     fn unique_ids(&self, first: CallId, own: &[&'a Call]) -> BTreeSet<&'a str> {
-        let writes = own.iter().filter(|it| it.class > CallClass::Read);
+        let writes = own.iter().filter(|it| it.may_write());
         let written = set_of(writes.flat_map(|it| it.values()));
         let mut ids = set_of(own.iter().flat_map(|it| values(&it.text)));
         ids.extend(&written);
@@ -122,7 +122,7 @@ impl<'a> JobTrail<'a> {
             }
             // A later request may poll the job's status, and an earlier `BLPOP` may return the job.
             let is_poll = id >= first && call.class == CallClass::Read;
-            let is_other_write = is_request && call.class > CallClass::Read;
+            let is_other_write = is_request && call.may_write();
             let result = if is_other_write { call.result_text() } else { "" };
             for value in values(&call.text).chain(values(result)) {
                 if !is_poll || !written.contains(value) {

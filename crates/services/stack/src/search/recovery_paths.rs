@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::{CallId, FaultId, HostId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Trigger};
 use splitbrain_stack_model::time::SECOND;
 use splitbrain_stack_run::record::{Call, Entry, EntryKind};
@@ -84,7 +83,7 @@ impl RecoveryPaths {
     ) -> Vec<FaultPoint> {
         let (name, fault) = (call.kind.name(catalog.system), result.recipe.fault(cause.fault));
         let (hit, is_write) =
-            (cause.call.map(|it| &result.record.calls[it]), call.class == CallClass::Write);
+            (cause.call.map(|it| &result.record.calls[it]), call.is_durable_write());
         let is_retry = is_write
             && hit
                 .is_some_and(|it| it.kind == call.kind && it.text == call.text && !it.is_served());
@@ -122,7 +121,7 @@ impl RecoveryPaths {
         let faults =
             WRITE_FAULTS.into_iter().take(if is_new_write { WRITE_FAULTS.len() } else { 1 });
         let points = faults.filter_map(|it| catalog.at(Class::Recovery, call, it));
-        let rank = u8::from(!is_write) + u8::from(call.class == CallClass::Housekeeping);
+        let rank = u8::from(!is_write) + u8::from(call.is_housekeeping());
         points
             .map(|it| FaultPoint {
                 prefix: prefix.clone(),

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, FaultId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Recipe, Trigger};
 use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::check::series::requests;
@@ -239,8 +238,7 @@ impl Shrinker<'_> {
     fn lost_response(&self) -> Option<Fault> {
         let (calls, named) = (&self.best().record.calls, set_of(named(self.system, self.best())));
         let mut seen = BTreeSet::new();
-        let mut writes =
-            named.iter().map(|it| &calls[*it]).filter(|it| it.class == CallClass::Write);
+        let mut writes = named.iter().map(|it| &calls[*it]).filter(|it| it.is_durable_write());
         let call = writes.find(|it| !seen.insert((it.from, &it.text)))?;
         let kind = FaultKind::LostResponse;
         let is_allowed = self.best().recipe.faults.iter().any(|it| it.kind == kind)
@@ -262,7 +260,7 @@ impl Shrinker<'_> {
             .filter(|it| !it.kind.is_network() && !call.is_some_and(is_named))?;
         let mut own =
             record.calls.iter_enumerated().filter(|(_, it)| it.from == *host && it.sent <= *at);
-        let (_, last) = own.rfind(|(call, it)| it.class > CallClass::Control && is_named(*call))?;
+        let (_, last) = own.rfind(|(call, it)| it.is_work() && is_named(*call))?;
         Some(Fault {
             trigger: Trigger::Response { call: last.kind.name(self.system), nth: 1 },
             target: FaultTarget::Caller,

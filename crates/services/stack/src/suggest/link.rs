@@ -113,7 +113,7 @@ pub(super) fn learn(
             });
             links.extend(link.filter(|it| match it.category {
                 Category::Row => it.is_background,
-                _ => !it.is_write(call) && it.may_share_request(system, record, &requests),
+                _ => !it.adds_row(call) && it.may_share_request(system, record, &requests),
             }));
         }
     }
@@ -187,7 +187,7 @@ pub(super) fn request_of<'a>(
 
 impl Link {
     /// Whether a call can add a row to the source.
-    pub(super) fn is_write(&self, call: &Call) -> bool {
+    pub(super) fn adds_row(&self, call: &Call) -> bool {
         let (signature, table) = (&call.kind.signature, &self.source.table().name);
         let name = signature.resource.name().rsplit('.').next().unwrap_or("");
         (signature.verb == "INSERT" || signature.verb == "UPDATE" && self.source.state.is_some())
@@ -196,7 +196,7 @@ impl Link {
 
     /// Rules out a link between two different requests, where that needs no experiment.
     fn may_share_request(&self, system: &System, record: &Record, senders: &[&CallKind]) -> bool {
-        let writes = record.calls.iter_enumerated().filter(|it| self.is_write(it.1));
+        let writes = record.calls.iter_enumerated().filter(|it| self.adds_row(it.1));
         let mut writers = writes.filter_map(|it| request_of(system, record, it.0)).peekable();
         self.is_background || writers.peek().is_none() || writers.any(|it| senders.contains(&it))
     }
@@ -204,7 +204,7 @@ impl Link {
     fn rank(&self, record: &Record) -> impl Ord + use<> {
         let Self { source, expected, .. } = self;
         let is_queue = words(&source.table().name).iter().any(|it| is_queue_word(it));
-        let first_write = record.calls.position(|it| self.is_write(it));
+        let first_write = record.calls.position(|it| self.adds_row(it));
         let field = ["subject", "to"].iter().position(|it| *it == expected.field);
         (
             (self.category, self.topic.is_empty(), is_queue, source.state.is_some()),

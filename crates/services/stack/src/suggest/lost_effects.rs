@@ -195,12 +195,10 @@ impl Investigation<'_> {
 /// The request limits that stop the clients after each kind of request that may write the row.
 fn stops(system: &System, record: &Record, link: &Link) -> BTreeSet<BTreeMap<String, u32>> {
     let calls = record.calls.iter_enumerated().filter(|it| it.1.sent >= record.begin);
-    let mut writes = Vec::from_iter(calls.clone().filter(|it| link.is_write(it.1)));
+    let mut writes = Vec::from_iter(calls.clone().filter(|it| link.adds_row(it.1)));
     // Writes to SQLite, and those inside a function, cannot be seen.
     if writes.is_empty() {
-        writes.extend(
-            calls.filter(|it| it.1.is_client_request(system) && it.1.class > CallClass::Read),
-        );
+        writes.extend(calls.filter(|(_, call)| call.is_client_request(system) && call.may_write()));
     }
     let mut seen = BTreeSet::new();
     writes.retain(|it| seen.insert(request_of(system, record, it.0)));

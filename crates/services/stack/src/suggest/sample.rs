@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use splitbrain_stack_model::config::{Role, System};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::side_effect::SideEffect;
 use splitbrain_stack_model::time::MS;
@@ -39,7 +38,7 @@ impl Sample {
         let is_wanted = |call: &Call| category(system, call).is_some_and(|it| it != Category::Row);
         let effects = side_effects(system, record, &is_wanted);
         let sizes = effects.iter().flat_map(|it| &it.fields).map(|it| 2 + it.1.len() / VALUE_BYTES);
-        let writes = record.calls.iter().filter(|it| it.class > CallClass::Read);
+        let writes = record.calls.iter().filter(|it| it.may_write());
         let literals = writes.flat_map(|it| it.text.split('\'').skip(1).step_by(2));
         Some(Self {
             recipe: result.recipe.clone(),

@@ -24,7 +24,7 @@ use crate::supervisor::abi::int;
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::{Descriptor, readiness};
 use crate::supervisor::effects::Effects;
-use crate::wire::{self, Ack, Effect, Kind, Segment, Setup};
+use crate::wire::{self, Ack, Kind, MachineEvent, Segment, Setup};
 
 const BACKLOG: i32 = 4_096;
 const READ_EVENTS: EventFlags = EventFlags::ET.union(EventFlags::IN).union(EventFlags::RDHUP);
@@ -182,7 +182,7 @@ impl Network {
         if let Some(Route { peer, number, .. }) =
             route.filter(|it| it.is_client == is_client && it.peer != self.machine)
         {
-            effects.push(Effect::ThreadIo { thread, peer, number, is_client });
+            effects.push(MachineEvent::ThreadIo { thread, peer, number, is_client });
         }
     }
 
@@ -327,7 +327,7 @@ impl Network {
             if to == self.machine {
                 self.on_segment(to, segment)?;
             } else {
-                effects.push(Effect::Segment { to, segment });
+                effects.push(MachineEvent::Segment { to, segment });
             }
         }
         Ok(())

@@ -17,7 +17,7 @@ use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::fs::{Change, FileId, Scope, Touch};
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::tracee::{Call, procfs};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 
 pub(super) fn open(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
     let flags = int(call.args[path.index() + 1]);
@@ -198,10 +198,10 @@ pub(super) fn start_sync(kernel: &mut Kernel, call: &mut Call, scope: Scope) -> 
     kernel.flush()?;
     let found = kernel.disk.scan(&scope, kernel.clock.now);
     if found.context("failed to read a mapped file")? {
-        kernel.effects.push(Effect::Writes(1));
+        kernel.effects.push(MachineEvent::Writes(1));
     }
     let (number, changes) = kernel.disk.start_sync(scope);
-    kernel.effects.push(Effect::Sync(u32::try_from(changes).unwrap_or(u32::MAX)));
+    kernel.effects.push(MachineEvent::Sync(u32::try_from(changes).unwrap_or(u32::MAX)));
     call.progress.sync = Some(number);
     Ok(Outcome::Block)
 }
@@ -241,7 +241,7 @@ fn try_lock(kernel: &mut Kernel, call: &Call, command: i32) -> Result {
 fn check_space_to_create(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result<()> {
     let is_new = |entry: Entry| entry.is_on_disk() && inode(&entry).is_none();
     if kernel.disk.is_full && paths::entry(kernel, call, path)?.is_some_and(is_new) {
-        kernel.effects.push(Effect::OutOfSpace);
+        kernel.effects.push(MachineEvent::OutOfSpace);
         return Err(Errno::NOSPC.into());
     }
     Ok(())
@@ -256,7 +256,7 @@ fn check_space_to_write(
 ) -> Result<()> {
     let grows = length > file.stat.st_size.unsigned_abs().saturating_sub(offset);
     if kernel.disk.is_full && grows && kernel.metadata.is_disk(file.stat.st_dev) {
-        kernel.effects.push(Effect::OutOfSpace);
+        kernel.effects.push(MachineEvent::OutOfSpace);
         return Err(Errno::NOSPC.into());
     }
     Ok(())
@@ -349,7 +349,7 @@ fn change_entries(
 
 fn record(kernel: &mut Kernel, change: Change, inodes: Vec<u64>) {
     kernel.disk.record(change, inodes, kernel.clock.now);
-    kernel.effects.push(Effect::Writes(1));
+    kernel.effects.push(MachineEvent::Writes(1));
 }
 
 fn inode(entry: &Entry) -> Option<u64> {

@@ -16,7 +16,7 @@ use nix::sys::signal::Signal;
 use super::table;
 use crate::supervisor::abi::{SockaddrIn, SockaddrIn6, Timeval, int};
 use crate::supervisor::tracee::{Call, Memory, Observer, Tid};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 
 /// At this size, the second half of the log is discarded to make room.
 const SIZE_MAX: u64 = 64 << 20;
@@ -77,12 +77,13 @@ impl Log {
         self.line(tid, &format!("--- {name} ---"));
     }
 
-    pub(crate) fn termination(&mut self, effect: &Effect) {
+    pub(crate) fn termination(&mut self, effect: &MachineEvent) {
         for (tid, text) in std::mem::take(&mut self.unfinished) {
             self.line(tid, &format!("{text} <unfinished>"));
         }
-        if let Effect::Ended(_, reason) | Effect::Spins(reason) | Effect::Unsupported(reason) =
-            effect
+        if let MachineEvent::Ended(_, reason)
+        | MachineEvent::Spins(reason)
+        | MachineEvent::Unsupported(reason) = effect
         {
             self.line(1, &format!("+++ ended: {reason} +++"));
         }

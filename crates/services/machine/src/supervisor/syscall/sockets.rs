@@ -14,7 +14,7 @@ use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::{Family, Service, SocketState, timer_option};
 use crate::supervisor::tracee::Call;
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 
 /// Removes the flags from a socket type.
 const SOCK_TYPE_MASK: i32 = 0xf;
@@ -101,7 +101,7 @@ pub(super) fn listen(kernel: &mut Kernel, call: &mut Call) -> Result {
     let file = descriptor(kernel, call, call.args[0])?;
     let Some(id) = kernel.network.find(&file) else { return Ok(Outcome::Continue) };
     let port = kernel.network.listen(id, &file.fd)?;
-    kernel.effects.push(Effect::Listens(port));
+    kernel.effects.push(MachineEvent::Listens(port));
     // An entrypoint may first run a temporary server that other containers could not reach.
     if let Some(startup) = &mut kernel.startup
         && !kernel.network.socket(id).is_bound_to_loopback

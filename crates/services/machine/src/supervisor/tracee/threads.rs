@@ -30,14 +30,14 @@ use super::{Tid, procfs, vdso};
 use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::{EXEC_RESETS_COUNTER_TRAP, INSTRUCTION_MAX, Registers};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 use spin_loop::Inspection;
 use stepping::TRAP;
 
 pub(crate) struct Threads {
     pub(crate) all: BTreeMap<Tid, Thread>,
     /// Why the program cannot continue, until that is reported to the simulator.
-    pub(crate) termination: Option<Effect>,
+    pub(crate) termination: Option<MachineEvent>,
     pub(crate) file_watcher: Option<FileWatcher>,
     /// Only present if source lines are being recorded.
     pub(crate) native: Option<Native>,
@@ -419,7 +419,8 @@ impl Threads {
             Some(signal) => format!("the signal {signal}"),
             None => format!("status {}", status.code().unwrap_or(0)),
         };
-        let ended = (pid == self.main_process).then(|| Effect::Ended(status.success(), reason));
+        let ended =
+            (pid == self.main_process).then(|| MachineEvent::Ended(status.success(), reason));
         self.termination = self.watchdog.take_verdict().or(self.termination.take()).or(ended);
         Ok(())
     }

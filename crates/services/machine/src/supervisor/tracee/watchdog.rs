@@ -13,7 +13,7 @@ use super::Tid;
 use super::procfs::{self, Activity, TICKS_PER_SECOND};
 use super::ptrace::{self, Event};
 use crate::supervisor::abi::{int, register};
-use crate::wire::Effect;
+use crate::wire::MachineEvent;
 
 /// How an interruption appears to the supervisor.
 pub(super) const INTERRUPT: Event = Event::Signal(Signal::SIGSTOP as i32);
@@ -30,7 +30,7 @@ const ASLEEP_MAX: u32 = 80;
 pub(super) struct Watchdog {
     /// The step number in the upper half and the running thread in the lower, or 0 if disarmed.
     running: AtomicU64,
-    verdict: Mutex<Option<Effect>>,
+    verdict: Mutex<Option<MachineEvent>>,
 }
 
 impl Watchdog {
@@ -50,7 +50,7 @@ impl Watchdog {
     }
 
     /// Why the watchdog killed a process, if it did.
-    pub(super) fn take_verdict(&self) -> Option<Effect> {
+    pub(super) fn take_verdict(&self) -> Option<MachineEvent> {
         self.verdict.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
@@ -86,24 +86,26 @@ impl Watchdog {
 
     fn signal(&self, tid: Tid, signal: Signal) {
         if let Err(error) = ptrace::kill(tid, signal) {
-            self.set_verdict(Effect::Broken(error.to_string()));
+            self.set_verdict(MachineEvent::Broken(error.to_string()));
         }
     }
 
-    fn set_verdict(&self, verdict: Effect) {
+    fn set_verdict(&self, verdict: MachineEvent) {
         *self.verdict.lock().unwrap_or_else(PoisonError::into_inner) = Some(verdict);
     }
 }
 
-fn diagnose(tid: Tid, cpu_ticks: u64, asleep: u32) -> Option<Effect> {
+fn diagnose(tid: Tid, cpu_ticks: u64, asleep: u32) -> Option<MachineEvent> {
     if cpu_ticks >= CPU_SECONDS_MAX * TICKS_PER_SECOND {
         let thread = procfs::describe(tid);
         let text = format!("{thread} used {CPU_SECONDS_MAX} s of CPU time without blocking");
-        return Some(Effect::Spins(text));
+        return Some(MachineEvent::Spins(text));
     }
     (asleep >= ASLEEP_MAX).then(|| {
         let call = procfs::current_syscall(tid).map(|call| format!("the system call {call}"));
         let (thread, place) = (procfs::describe(tid), call.as_deref().unwrap_or("the kernel"));
-        Effect::Unsupported(format!("{thread} is blocked in {place}, which cannot be simulated"))
+        MachineEvent::Unsupported(format!(
+            "{thread} is blocked in {place}, which cannot be simulated"
+        ))
     })
 }

@@ -14,7 +14,7 @@ use crate::ids::Side;
 use crate::protocol::decoder::{
     CallClass, Excerpt, Flow, Outcome, ProtocolEvent, Request, Response, StreamId, report_secret,
 };
-use crate::protocol::effect::Effect;
+use crate::protocol::effect::DataEffect;
 use crate::protocol::signature::{Resource, Signature};
 
 /// The number of unacknowledged deliveries that are remembered.
@@ -199,7 +199,7 @@ impl Channel {
                 self.requested.pop_front();
                 self.respond("empty", events);
                 if let Some(ProtocolEvent::Response(response)) = events.last_mut() {
-                    response.effect = Effect::Unchanged;
+                    response.effect = DataEffect::Unchanged;
                 }
             }
             Method::Settle { tag, multiple, verb } => {

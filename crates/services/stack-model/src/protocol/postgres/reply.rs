@@ -10,7 +10,7 @@ use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, RowDes
 
 use super::values;
 use crate::protocol::decoder::{Outcome, ProtocolEvent, Response, text_of};
-use crate::protocol::effect::Effect as CallEffect;
+use crate::protocol::effect::DataEffect;
 use crate::protocol::sql::{Column, Effect, Query, Rows, Statement};
 use crate::text::secrets::Secrecy;
 
@@ -42,7 +42,7 @@ pub(super) struct Reply {
     tag: String,
     counted: Option<u64>,
     /// What the write that the call is named after did.
-    first_write: Option<CallEffect>,
+    first_write: Option<DataEffect>,
     is_commit_rejected: bool,
     error: Option<Response>,
 }
@@ -82,14 +82,14 @@ fn row_count(tag: &str) -> Option<u64> {
 }
 
 /// The tag of a statement whose write is in a CTE only counts the rows of the outer query.
-fn write_effect(write: &Statement, tag: &str) -> CallEffect {
+fn write_effect(write: &Statement, tag: &str) -> DataEffect {
     let verb = write.signature.verb.as_str();
     let is_in_cte =
         ["INSERT", "UPDATE", "DELETE", "MERGE"].contains(&verb) && !tag.starts_with(verb);
     match row_count(tag) {
-        _ if is_in_cte => CallEffect::Unknown,
-        Some(0) => CallEffect::Unchanged,
-        _ => CallEffect::Changed,
+        _ if is_in_cte => DataEffect::Unknown,
+        Some(0) => DataEffect::Unchanged,
+        _ => DataEffect::Changed,
     }
 }
 
@@ -152,7 +152,7 @@ impl Reply {
         let mut response = Response::with_rows(&text, count);
         // The count also includes the rows of other statements.
         if first_write.is_some_and(|effect| effect != response.effect) {
-            response.effect = CallEffect::Unknown;
+            response.effect = DataEffect::Unknown;
         }
         response
     }

@@ -2,7 +2,7 @@
 
 use super::commands::Command;
 use super::frame::Frame;
-use crate::protocol::effect::Effect;
+use crate::protocol::effect::DataEffect;
 
 /// The commands that reply with the number of changes, or with 0 if their condition is not met.
 const COUNT_CHANGES: &str = "\
@@ -57,28 +57,28 @@ impl Reply {
         }
     }
 
-    pub(super) fn effect(self, reply: &Frame<'_>) -> Effect {
+    pub(super) fn effect(self, reply: &Frame<'_>) -> DataEffect {
         let is_nil = matches!(reply, Frame::Null);
         let is_empty_list = matches!(reply, Frame::Aggregate(_, items) if items.is_empty());
         let is_zero_or_less = matches!(reply, Frame::Scalar([b':', b'0' | b'-', ..]));
         match self {
             // A script keeps what it wrote before an error.
-            Self::Arbitrary => Effect::Unknown,
-            _ if reply.is_error() => Effect::Unchanged,
-            Self::Nothing => Effect::Unchanged,
-            Self::Silent => Effect::Unknown,
-            Self::Value if is_nil || is_empty_list => Effect::Unchanged,
-            Self::Count if is_zero_or_less => Effect::Unchanged,
-            Self::NewMembers if is_zero_or_less => Effect::Unknown,
-            Self::OldValueIfMissing if !is_nil => Effect::Unchanged,
-            _ => Effect::Changed,
+            Self::Arbitrary => DataEffect::Unknown,
+            _ if reply.is_error() => DataEffect::Unchanged,
+            Self::Nothing => DataEffect::Unchanged,
+            Self::Silent => DataEffect::Unknown,
+            Self::Value if is_nil || is_empty_list => DataEffect::Unchanged,
+            Self::Count if is_zero_or_less => DataEffect::Unchanged,
+            Self::NewMembers if is_zero_or_less => DataEffect::Unknown,
+            Self::OldValueIfMissing if !is_nil => DataEffect::Unchanged,
+            _ => DataEffect::Changed,
         }
     }
 }
 
 /// The effects of a transaction's writes, from the reply to its `EXEC`. The other commands in
 /// `queued` are `None`.
-pub(super) fn of_transaction(queued: &[Option<Reply>], exec: &Frame<'_>) -> Vec<Effect> {
+pub(super) fn of_transaction(queued: &[Option<Reply>], exec: &Frame<'_>) -> Vec<DataEffect> {
     let Frame::Aggregate(_, results) = exec else { return Vec::new() };
     let commands = queued.iter().zip(results);
     commands.filter_map(|(reply, result)| Some(reply.as_ref()?.effect(result))).collect()

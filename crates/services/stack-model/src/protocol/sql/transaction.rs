@@ -17,8 +17,12 @@ impl Transaction {
     pub(crate) fn execute(&mut self, statements: &[Statement]) -> (Signature, CallClass) {
         let calls = statements.iter().map(|it| self.apply(it));
         let call = calls.reduce(|first, next| {
-            let keeps_name = first.1 >= next.1.min(CallClass::UncommittedWrite);
-            (if keeps_name { first.0 } else { next.0 }, first.1.max(next.1))
+            if next.1.importance() <= first.1.importance() {
+                return first;
+            }
+
+            let has_written = first.1 == CallClass::UncommittedWrite;
+            (if has_written { first.0 } else { next.0 }, next.1)
         });
         call.unwrap_or((Signature::default(), CallClass::Housekeeping))
     }

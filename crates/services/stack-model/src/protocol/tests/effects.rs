@@ -2,35 +2,35 @@
 
 use super::recordings::packets;
 use super::*;
-use crate::protocol::Effect::{Changed, Read, Unchanged, Unknown};
+use crate::protocol::DataEffect::{Changed, Read, Unchanged, Unknown};
 
 /// The effect of the last call in a conversation whose turns alternate.
-fn last(turns: &[Vec<u8>]) -> Effect {
+fn last(turns: &[Vec<u8>]) -> DataEffect {
     let (requests, responses) = calls(turns);
-    Effect::of(requests.last().unwrap().class, responses.get(requests.len() - 1))
+    DataEffect::of(requests.last().unwrap().class, responses.get(requests.len() - 1))
 }
 
-fn http(method: &str, status: u16) -> Effect {
+fn http(method: &str, status: u16) -> DataEffect {
     let request = format!("{method} /a HTTP/1.1\r\n\r\n");
     let response = format!("HTTP/1.1 {status} X\r\nContent-Length: 0\r\n\r\n");
     last(&[request.into(), response.into()])
 }
 
-fn grpc(method: &str, status: &str) -> Effect {
+fn grpc(method: &str, status: &str) -> DataEffect {
     let (_, call) = http2::call(1, &format!("/a.B/{method}"), &[b""]);
     let request = [b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", &call[..]].concat();
     last(&[request, http2::headers(1, 1, &[(":status", "200"), ("grpc-status", status)])])
 }
 
-fn postgres(sql: &str, reply: &str) -> Effect {
+fn postgres(sql: &str, reply: &str) -> DataEffect {
     last(&postgres::session(&[&format!("Q{sql}"), &format!("{reply}|ZI")]))
 }
 
-fn redis(command: &str, reply: &str) -> Effect {
+fn redis(command: &str, reply: &str) -> DataEffect {
     last(&[commands(command), format!("{reply}\r\n").into()])
 }
 
-fn smtp(reply: &str) -> Effect {
+fn smtp(reply: &str) -> DataEffect {
     let turns = [
         "",
         "220 ready|",
@@ -43,7 +43,7 @@ fn smtp(reply: &str) -> Effect {
 }
 
 /// The effect of the first call with this text in the traffic of a real driver.
-fn recorded(driver: &str, text: &str) -> Effect {
+fn recorded(driver: &str, text: &str) -> DataEffect {
     let mut decoder = ConnectionDecoder::default();
     let packets = packets(driver);
     let mut events = packets.iter().flat_map(|(side, bytes)| decoder.feed(*side, bytes));
@@ -56,7 +56,7 @@ fn recorded(driver: &str, text: &str) -> Effect {
         ProtocolEvent::Response(response) if response.stream == request.stream => Some(response),
         _ => None,
     });
-    Effect::of(request.class, response.as_ref())
+    DataEffect::of(request.class, response.as_ref())
 }
 
 #[test]

@@ -98,10 +98,10 @@ fn a_value_that_reports_omit_is_not_lost() {
 fn a_redis_call_that_changed_nothing_only_counts_if_its_job_is_done() {
     let system = system("");
     for (verb, effect, counts) in [
-        ("DEL", Effect::Unchanged, true),
-        ("SET", Effect::Unchanged, false),
-        ("SET", Effect::Changed, true),
-        ("EVAL", Effect::Unknown, true),
+        ("DEL", DataEffect::Unchanged, true),
+        ("SET", DataEffect::Unchanged, false),
+        ("SET", DataEffect::Changed, true),
+        ("EVAL", DataEffect::Unknown, true),
     ] {
         let mut all = record(&system, 0, &format!("app db {verb} a: ok"));
         let call = &mut all.calls[CallId(0)];

@@ -12,7 +12,6 @@ use excuses::{is_caused_by_fault, missed_deadline, reports_rejected_retry};
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use typed_index_collections::TiVec;
 
@@ -116,8 +115,7 @@ impl<'a> Clients<'a> {
     ) -> bool {
         if outgoing.is_client_request {
             // A correct service may rely on its client to retry a write that has failed.
-            let last_write =
-                || world.calls_of(outgoing.host).rfind(|it| it.class > CallClass::Read);
+            let last_write = || world.calls_of(outgoing.host).rfind(|it| it.may_write());
             let is_done = self.recipe.stops_clients
                 && faults.any_fired
                 && last_write().is_none_or(Call::has_succeeded);

@@ -7,12 +7,11 @@ use litemap::LiteMap;
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::config::Replica;
 use splitbrain_stack_model::ids::{FaultId, HostId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultTarget, OldPrimary};
 use splitbrain_stack_model::time::{MS, duration};
 
 use crate::check::{Failure, LOST};
-use crate::record::{Effect, EntryKind, ExitCause, FailoverCause};
+use crate::record::{EntryKind, ExitCause, FailoverCause, FaultEffect};
 use crate::run::startup_errors::startup_error;
 use crate::run::world::{Impairment, TICK, World};
 
@@ -32,7 +31,7 @@ pub(crate) struct Failovers<'a> {
 }
 
 pub(crate) enum FailoverStart {
-    Started(HostId, Effect),
+    Started(HostId, FaultEffect),
     /// One of the two servers is unhealthy, or another fault is in the way.
     NotYet,
     Impossible,
@@ -115,7 +114,7 @@ impl<'a> Failovers<'a> {
         }
         self.current = Some(Failover { id, fault, old, new, steps });
         self.timer = Some(world.now());
-        FailoverStart::Started(old, Effect::Failover { primary: name.clone(), cause })
+        FailoverStart::Started(old, FaultEffect::Failover { primary: name.clone(), cause })
     }
 
     /// Starts the next step. Returns the fault if there is none left.
@@ -205,7 +204,7 @@ impl<'a> Failovers<'a> {
             let stale = world.record.calls.iter().rfind(|it| {
                 it.to == *old
                     && it.sent > *moved
-                    && it.class > CallClass::Control
+                    && it.is_work()
                     && world.system.program(it.from).preset.is_none()
             });
             if let Some(call) = stale.filter(|it| it.sent > moved + LAG) {

@@ -20,7 +20,7 @@ use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Recip
 
 use super::FaultStatus;
 use crate::backend::{Packet, Signal};
-use crate::record::{Effect, Ending, EntryKind, Links};
+use crate::record::{Ending, EntryKind, FaultEffect, Links};
 use crate::run::world::{Endpoint, Impairment, Outgoing, World};
 
 pub(crate) struct FaultInjector<'a> {
@@ -40,7 +40,7 @@ enum Timer {
 }
 
 /// Where a fault hit, what it did, and how to undo it.
-type Hit = (HostId, Effect, Undo);
+type Hit = (HostId, FaultEffect, Undo);
 
 #[derive(PartialEq, Eq)]
 enum Undo {
@@ -163,7 +163,7 @@ impl<'a> FaultInjector<'a> {
         world: &mut World<'_>,
         fault: FaultId,
         host: HostId,
-        effect: Effect,
+        effect: FaultEffect,
         call: Option<CallId>,
     ) {
         world.record.log(host, EntryKind::Fault { fault, effect: effect.into(), call });
@@ -250,12 +250,14 @@ impl<'a> FaultInjector<'a> {
                     return machines::hit(world, fault, hosts[0], None);
                 }
                 self.rolling.queue.extend(hosts.iter().map(|host| (id, *host)));
-                let effect = Effect::Restart { machine: name.clone(), is_rolling: hosts.len() > 1 };
+                let effect =
+                    FaultEffect::Restart { machine: name.clone(), is_rolling: hosts.len() > 1 };
                 Some((hosts[0], effect, Undo::Nothing))
             }
             FaultTarget::Group(names) => machines::hit_all(world, fault, names),
             FaultTarget::Region(name) => {
-                let effect = Effect::RegionCutOff { region: name.clone(), time: fault.duration() };
+                let effect =
+                    FaultEffect::RegionCutOff { region: name.clone(), time: fault.duration() };
                 Some((world.network.cut_off(world.system, id, name)?, effect, Undo::HealNetwork))
             }
             FaultTarget::Between { from, to, .. } if fault.kind == FaultKind::IdleClose => {

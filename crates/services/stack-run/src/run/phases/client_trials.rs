@@ -2,7 +2,7 @@
 
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::ids::HostId;
-use splitbrain_stack_model::protocol::{CallClass, Outcome};
+use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::time::SECOND;
 
 use super::final_checks::WITHIN_SIMULATED;
@@ -56,9 +56,8 @@ fn restart(run: &mut Run<'_>, host: HostId, served: u32) -> Result<Option<String
     })?;
     let calls = || run.world.calls_of(host);
     let is_broken = |call: &&Call| {
-        let has_worked = |it: &Call| {
-            it.is_served() && (it.kind == call.kind || call.class == CallClass::Housekeeping)
-        };
+        let has_worked =
+            |it: &Call| it.is_served() && (it.kind == call.kind || call.is_housekeeping());
         let has_failed = call.outcome() == Some(Outcome::Failed)
             || call.outcome().is_none()
                 && call.ended.unwrap_or(run.world.now()) > call.sent + SECOND / 2;

@@ -13,7 +13,6 @@ use std::ops::{ControlFlow, Range};
 
 use splitbrain_stack_model::config::{Role, Rule};
 use splitbrain_stack_model::ids::FaultId;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{FaultKind, FaultTarget, Trigger};
 use splitbrain_stack_model::time::{MS, SECOND};
 
@@ -214,7 +213,7 @@ fn works_again(run: &mut Run<'_>, first_entry: usize) -> Result<bool, Halt> {
     let first_call = record.calls.len();
     run.set_pace(2 * TICK, WAITING_GAP);
     let works = |run: &Run<'_>| {
-        let is_good = |it: &&Call| it.class > CallClass::Control && it.has_succeeded();
+        let is_good = |it: &&Call| it.is_work() && it.has_succeeded();
         let good = || run.world.record.calls.raw[first_call..].iter().filter(is_good);
         run.world.unready_machine().is_none()
             && good().any(|it| run.system.role(it.from) == Role::Client)

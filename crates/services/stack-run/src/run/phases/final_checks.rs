@@ -3,7 +3,6 @@
 use splitbrain_core::{DiskLoss, SharedSort};
 use splitbrain_stack_model::config::Rule;
 use splitbrain_stack_model::ids::{CheckId, HostId};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
 use crate::check::{self, CHECK, CheckResult, Failure, LOST};
@@ -157,6 +156,6 @@ fn awaits_side_effect(run: &Run<'_>, check: CheckId) -> bool {
     let Rule::FollowedBy(expected) = &run.system.checks[check].rule else { return false };
     run.world.record.calls.iter().any(|call| {
         let is_pending = call.response.is_none() && call.ended.is_none() && !call.is_blocking;
-        is_pending && call.kind.to == expected.server && call.class > CallClass::Read
+        is_pending && call.kind.to == expected.server && call.may_write()
     })
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId};
 use splitbrain_stack_model::messages::http::Message;
-use splitbrain_stack_model::protocol::{Effect, Resource};
+use splitbrain_stack_model::protocol::{DataEffect, Resource};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
 use super::startup::bring_up_all;
@@ -110,14 +110,14 @@ impl LiveSystem<'_> {
             if call.is_error() {
                 error = Some(cause::describe(world.system, call));
             } else if let Resource::Table(name) = &call.kind.signature.resource
-                && call.effect() == Effect::Changed
+                && call.effect() == DataEffect::Changed
                 && !call.is_commit()
             {
                 // An open transaction counts, because some frameworks commit after responding.
                 tables.insert(name.clone());
             } else if let Resource::Table(name) | Resource::Function(name) =
                 &call.kind.signature.resource
-                && matches!(call.effect(), Effect::Changed | Effect::Unknown)
+                && matches!(call.effect(), DataEffect::Changed | DataEffect::Unknown)
                 && call.response.is_some()
                 && !call.is_commit()
             {

@@ -16,7 +16,7 @@ use splitbrain_stack_model::time::{MS, SECOND};
 use crate::check::Failure;
 use crate::check::deploy::Replacement;
 use crate::check::deploy_coverage::{self, Missing};
-use crate::record::{DeployEvent, Effect, EntryKind, Position};
+use crate::record::{DeployEvent, EntryKind, FaultEffect, Position};
 use crate::run::components::Deploy;
 use crate::run::coordinator::{POLL_INTERVAL, Run};
 use crate::run::result::Halt;
@@ -38,7 +38,7 @@ pub(super) fn deploy(run: &mut Run<'_>, fault: FaultId) -> Result<(), Halt> {
         serve_until(run, time.saturating_mul(MS), |_| false)?;
     }
     let host = instances(run, first).first().copied().or(first.migration).unwrap_or_default();
-    run.faults.fire(&mut run.world, fault, host, Effect::DeployStarted, None);
+    run.faults.fire(&mut run.world, fault, host, FaultEffect::DeployStarted, None);
     for step in steps {
         run.deploy.start_step(run.world.now());
         let outcome = apply_step(run, step);
@@ -249,7 +249,7 @@ fn await_responses(run: &mut Run<'_>) -> Result<(), Halt> {
             && run.world.hosts[call.from].is_running
             && run.world.calls.made_by(call.from).binary_search(id).is_ok()
             && !call.is_blocking
-            && call.class > CallClass::Opaque
+            && (call.class == CallClass::Read || call.may_write())
             && !run.recipe.long_polls.contains(&call.kind.name(run.system))
     };
     let calls = run.world.clients().flat_map(|it| run.world.calls.made_by(it));

@@ -14,7 +14,6 @@ use super::startup::bring_up;
 use super::warm_up::warm_up;
 use crate::backend::{Backend, Disks};
 use crate::check::{cause, hidden_errors};
-use crate::record::footprint::is_write;
 use crate::record::logs::LogFiles;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::{Halt, Warning};
@@ -66,7 +65,7 @@ pub fn set_up(
     warnings.extend(bypassed.map(|it| it.1.clone()));
     warnings.iter_mut().for_each(|it| run.world.record.secrets.hide(it));
     let called_stubs = run.world.record.called_stubs(run.system);
-    let writes = run.world.record.calls.iter().filter(|call| is_write(call));
+    let writes = run.world.record.calls.iter().filter(|call| call.may_write());
     let writes = Fingerprint::of(&Vec::from_iter(writes.map(|call| (&call.text, &call.payload)))).0;
     if !machines.warms_up_separately {
         warm_up(&mut run)?;

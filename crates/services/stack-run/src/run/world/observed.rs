@@ -84,7 +84,7 @@ impl<'a> ObservedOperations<'a> {
             return Some(format!("{route} {why}"));
         }
         let requests = record.calls.iter().filter(|it| it.is_client_request(system));
-        let example = requests.max_by_key(|it| it.class).map(|it| &it.kind.signature);
+        let example = requests.max_by_key(|it| it.class.importance()).map(|it| &it.kind.signature);
         let hint = example.map(|it| format!("; they sent requests such as {it}"));
         Some(format!("the clients never sent {route}{}", hint.unwrap_or_default()))
     }

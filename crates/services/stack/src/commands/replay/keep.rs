@@ -12,7 +12,6 @@ use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::check::{Failure, series};
 use splitbrain_stack_run::output::{write_json, write_out};
-use splitbrain_stack_run::record::footprint::is_write;
 use splitbrain_stack_run::record::{Call, EntryKind};
 use splitbrain_stack_run::run::{Halt, Mode, RunResult};
 
@@ -110,7 +109,7 @@ fn key_requests(system: &System, run: &RunResult) -> BTreeSet<String> {
     let roots = hit.chain(named.copied()).map(|it| &record.calls[record.root(it)]);
     let choices: [Vec<&Call>; _] = [
         roots.filter(|it| it.is_client_request(system)).collect(),
-        series::requests(system, record).filter(|it| is_write(it)).collect(),
+        series::requests(system, record).filter(|it| it.may_write()).collect(),
         series::requests(system, record).collect(),
     ];
     let calls = choices.into_iter().find(|it| !it.is_empty() && recipe.races == RaceRun::None);

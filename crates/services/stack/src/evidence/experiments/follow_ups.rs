@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, Probe, Recipe};
 use splitbrain_stack_run::record::{EntryKind, Record};
 use splitbrain_stack_run::run::{RunResult, Warning};
@@ -42,7 +41,7 @@ impl FollowUps {
                 fault.duration() <= system.longest_fault && fault.kind != FaultKind::Blackhole;
             if !is_brief
                 || call.has_succeeded()
-                || call.class != CallClass::Write
+                || !call.is_durable_write()
                 || !system.program(call.from).is_service()
             {
                 continue;

@@ -16,7 +16,6 @@ use splitbrain_stack_run::races::gaps::some_of;
 use splitbrain_stack_run::races::observed::{Symptom, Traffic};
 use splitbrain_stack_run::races::trial::{Sighting, Trials};
 use splitbrain_stack_run::record::Call;
-use splitbrain_stack_run::record::footprint::is_write;
 use splitbrain_stack_run::run::{Experiment, Halt, RunResult};
 
 use super::Lab;
@@ -170,7 +169,7 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
 fn note_untried_writes(system: &System, first: &RunResult, trials: &mut Trials, has_stopped: bool) {
     const IGNORE: &str = "To do without, add the request to `ignore` under [races]";
     let name_of = |call: &&Call| call.kind.signature.to_string();
-    let is_required = |call: &&Call| is_write(call) && !system.races.ignores(&name_of(call));
+    let is_required = |call: &&Call| call.may_write() && !system.races.ignores(&name_of(call));
     let (pairable, others) = requests(system, first);
 
     let is_missed = |name: &String| trials.repeated.as_ref().is_some_and(|it| !it.contains(name));

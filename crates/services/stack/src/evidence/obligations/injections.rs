@@ -9,7 +9,7 @@ use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{FaultId, HostId};
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget};
 use splitbrain_stack_model::time::{MS, duration};
-use splitbrain_stack_run::record::{Effect, EntryKind, Record};
+use splitbrain_stack_run::record::{EntryKind, FaultEffect, Record};
 use splitbrain_stack_run::run::RunResult;
 
 use super::{Obligations, Subject};
@@ -86,7 +86,7 @@ fn miss(system: &System, record: &Record, id: FaultId, fault: &Fault) -> Option<
         };
         return Some(format!("was never injected: {why}"));
     };
-    let count = if let Effect::Together { hosts, .. } = effect { hosts.len() } else { 1 };
+    let count = if let FaultEffect::Together { hosts, .. } = effect { hosts.len() } else { 1 };
     let wanted = groups(system, fault)[0].len();
     if matches!(fault.target, FaultTarget::Group(_)) && count < wanted {
         return Some(format!(
@@ -104,7 +104,7 @@ fn miss(system: &System, record: &Record, id: FaultId, fault: &Fault) -> Option<
 }
 
 /// When a fault started, and what it did.
-fn hit(record: &Record, id: FaultId) -> Option<(u64, &Effect)> {
+fn hit(record: &Record, id: FaultId) -> Option<(u64, &FaultEffect)> {
     record.entries.iter().find_map(|entry| match &entry.kind {
         EntryKind::Fault { fault, effect, .. } if *fault == id => Some((entry.at, &**effect)),
         _ => None,

@@ -10,7 +10,7 @@ use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_run::check::{Failure, LOST};
-use splitbrain_stack_run::record::{Effect, EntryKind, Record};
+use splitbrain_stack_run::record::{EntryKind, FaultEffect, Record};
 use splitbrain_stack_run::run::RunResult;
 
 /// A run with at most this many faults is shown with all of them.
@@ -73,11 +73,13 @@ fn outages(record: &Record, members: &BTreeSet<HostId>) -> Vec<Outage> {
     let outages = record.entries.iter().enumerate().filter_map(|(start, entry)| {
         let EntryKind::Fault { fault: id, effect, .. } = &entry.kind else { return None };
         match **effect {
-            Effect::Partitioned { .. } | Effect::RegionCutOff { .. } | Effect::Together { .. } => {}
-            Effect::Killed
-            | Effect::PowerLost
-            | Effect::Paused { .. }
-            | Effect::Failover { .. }
+            FaultEffect::Partitioned { .. }
+            | FaultEffect::RegionCutOff { .. }
+            | FaultEffect::Together { .. } => {}
+            FaultEffect::Killed
+            | FaultEffect::PowerLost
+            | FaultEffect::Paused { .. }
+            | FaultEffect::Failover { .. }
                 if members.contains(&entry.host) => {}
             _ => return None,
         }

@@ -9,7 +9,7 @@ use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::recipe::fault::FaultKind;
-use splitbrain_stack_run::record::{Effect, EntryKind, Record};
+use splitbrain_stack_run::record::{EntryKind, FaultEffect, Record};
 
 use super::incident::{Incident, Outage};
 use super::leaders::Leaders;
@@ -142,7 +142,7 @@ fn sides_of(
     outage: &Outage,
 ) -> Option<([BTreeSet<HostId>; 2], bool)> {
     let EntryKind::Fault { effect, .. } = &record.entries[outage.start].kind else { return None };
-    let Effect::Partitioned { links, .. } = &**effect else { return None };
+    let FaultEffect::Partitioned { links, .. } = &**effect else { return None };
     let [from, mut to] = links.groups.each_ref().map(|names| {
         let targets = names.iter().filter_map(|name| system.target(name));
         set_of(targets.flat_map(|it| system.hosts_of(it)))

@@ -4,7 +4,7 @@ use std::env::consts::ARCH;
 
 use splitbrain_core::Validity;
 use splitbrain_stack_model::config::{Rule, System};
-use splitbrain_stack_model::protocol::{CallClass, Outcome};
+use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::fault::{FaultKind, Recipe};
 use splitbrain_stack_run::check::baseline::validate;
 use splitbrain_stack_run::run::{RunResult, SetupResult, Warning};
@@ -124,8 +124,7 @@ impl<'a> Summary<'a> {
         obligations.require(Subject::Baseline, "no request succeeded".into());
         if record.calls.iter().any(|it| {
             // A shrunk run may consist of a single request that is bound to fail.
-            let is_its_write =
-                it.class == CallClass::Write && it.parent.is_some() && recipe.is_long();
+            let is_its_write = it.is_durable_write() && it.parent.is_some() && recipe.is_long();
             (it.is_client_request(system) || is_its_write)
                 && it.response.as_ref().is_some_and(|it| it.outcome == Outcome::Success)
         }) {

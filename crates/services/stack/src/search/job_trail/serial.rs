@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::{CallClass, Flow, Outcome, Resource};
+use splitbrain_stack_model::protocol::{Flow, Outcome, Resource};
 use splitbrain_stack_run::record::Call;
 
 /// The most keys that are followed for one finding.
@@ -53,9 +53,7 @@ impl<'a> SerialKey<'a> {
             let left: &mut u32 = calls_left.entry(worker).or_default();
             let is_own = found.contains(&id).then_some(true).or_else(|| self.is_subject_of(call));
             let continues = || {
-                *left > 0
-                    && call.class > CallClass::Read
-                    && numbers(&call.text).any(|it| it.1 == self.number)
+                *left > 0 && call.may_write() && numbers(&call.text).any(|it| it.1 == self.number)
             };
             if is_own.unwrap_or_else(continues) {
                 found.insert(id);

@@ -9,7 +9,6 @@ mod tests;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::time::MS;
 
 use crate::record::Call;
@@ -50,7 +49,7 @@ pub(super) fn is_caused_by_fault(
     }
     let is_retried = |call: &Call| {
         let mut later = calls.iter().filter(|it| it.sent > call.sent && it.is_served());
-        later.any(|it| it.text == call.text || call.class == CallClass::Housekeeping)
+        later.any(|it| it.text == call.text || call.is_housekeeping())
     };
     let is_slow = calls.iter().any(|it| it.ended.is_some_and(|end| end > it.sent + SLOW_AFTER));
     let shows_fault =

@@ -7,7 +7,7 @@ use splitbrain_stack_model::time::{MS, duration};
 
 use super::{Hit, Undo};
 use crate::backend::Packet;
-use crate::record::{Effect, MessageKind};
+use crate::record::{FaultEffect, MessageKind};
 use crate::run::result::Warning;
 use crate::run::world::{Endpoint, Impairment, World};
 
@@ -32,7 +32,7 @@ pub(super) fn hit_call(
         FaultKind::LostResponse | FaultKind::Reset => {
             world.drop_last(to);
             world.network.sever(world.now(), &world.hosts, connection, time);
-            Effect::Lost { message, silence: time }
+            FaultEffect::Lost { message, silence: time }
         }
         FaultKind::TruncatedResponse => truncate(world, to),
         FaultKind::Http429 | FaultKind::Http503 if !call.is_http1() => return None,
@@ -49,15 +49,15 @@ pub(super) fn hit_call(
         FaultKind::Blackhole => {
             world.drop_last(to);
             world.network.silence(connection);
-            return Some((hosts[side], Effect::Blackholed, Undo::Blackhole(connection)));
+            return Some((hosts[side], FaultEffect::Blackholed, Undo::Blackhole(connection)));
         }
         FaultKind::Delay => {
             world.network.delay_last(to, time);
-            Effect::Delayed { message, time }
+            FaultEffect::Delayed { message, time }
         }
         FaultKind::Partition => {
             world.network.impair(id, [hosts, [callee, caller]].into(), Impairment::Partition);
-            Effect::Held { message, time, hosts }
+            FaultEffect::Held { message, time, hosts }
         }
         _ => return None,
     };
@@ -76,7 +76,7 @@ pub(super) fn close_idle(world: &mut World<'_>, names: [&str; 2]) -> Option<Hit>
     world.network.admit((id, Side::Callee), &Packet::Reset);
     world.backend.deliver(id, Side::Callee, server, Packet::Reset);
     world.send((id, Side::Caller), Packet::Fin);
-    Some((server, Effect::IdleClosed { caller }, Undo::Nothing))
+    Some((server, FaultEffect::IdleClosed { caller }, Undo::Nothing))
 }
 
 /// The server gives up on a blackholed connection, which releases its locks.
@@ -92,14 +92,14 @@ pub(super) fn end_blackhole(world: &mut World<'_>, fault: &Fault, id: Connection
     world.warn(Warning::NoTimeout(from, to), format!("{caller} kept a silent connection to {callee} open for {time}. To test one that stays silent forever, use --faults blackhole"));
 }
 
-fn truncate(world: &mut World<'_>, to @ (id, side): Endpoint) -> Effect {
+fn truncate(world: &mut World<'_>, to @ (id, side): Endpoint) -> FaultEffect {
     let (mut bytes, calls) = world.network.take_message(to);
     world.record.log_dropped(world.network.hosts(id)[side.peer()], calls);
     if let Some(head) = framed_head(&bytes) {
         bytes.truncate(usize::midpoint(head, bytes.len()));
         world.send(to, Packet::Data(bytes));
         hang_up(world, id);
-        return Effect::BodyTruncated;
+        return FaultEffect::BodyTruncated;
     }
     let (length, kept) = (bytes.len(), bytes.len() / 2);
     bytes.truncate(kept);
@@ -107,11 +107,11 @@ fn truncate(world: &mut World<'_>, to @ (id, side): Endpoint) -> Effect {
         world.send(to, Packet::Data(bytes));
     }
     world.network.sever(world.now(), &world.hosts, id, READ_TIME);
-    Effect::Truncated { kept, length }
+    FaultEffect::Truncated { kept, length }
 }
 
 /// Responds in the server's place, as an overloaded gateway would.
-fn reject(world: &mut World<'_>, id: ConnectionId, status: &'static str) -> Option<Effect> {
+fn reject(world: &mut World<'_>, id: ConnectionId, status: &'static str) -> Option<FaultEffect> {
     const HEADERS: &str = "Retry-After: 1\r\nContent-Length: 0\r\nConnection: close\r\n";
     if world.calls.pending_count(id) != 1 {
         return None;
@@ -119,7 +119,7 @@ fn reject(world: &mut World<'_>, id: ConnectionId, status: &'static str) -> Opti
     world.network.take_message((id, Side::Callee));
     world.respond(id, format!("HTTP/1.1 {status}\r\n{HEADERS}\r\n").into());
     hang_up(world, id);
-    Some(Effect::Rejected(status))
+    Some(FaultEffect::Rejected(status))
 }
 
 /// Closes a connection as a proxy in the middle would.

@@ -5,7 +5,7 @@ use splitbrain_stack_model::ids::FaultId;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};
 
 use super::{Hit, Undo};
-use crate::record::{Effect, Links};
+use crate::record::{FaultEffect, Links};
 use crate::run::world::{Impairment, World};
 
 pub(super) fn hit(world: &mut World<'_>, id: FaultId, fault: &Fault, links: Links) -> Option<Hit> {
@@ -22,8 +22,10 @@ pub(super) fn hit(world: &mut World<'_>, id: FaultId, fault: &Fault, links: Link
     let back = forward.clone().filter(|_| links.both_ways).map(|[from, to]| [to, from]);
     let pairs = set_of(forward.chain(back));
     let (effect, impairment) = match fault.kind {
-        FaultKind::Partition => (Effect::Partitioned { links, time }, Impairment::Partition),
-        FaultKind::Delay => (Effect::Slowed { links, time }, Impairment::ExtraLatency(time / 8)),
+        FaultKind::Partition => (FaultEffect::Partitioned { links, time }, Impairment::Partition),
+        FaultKind::Delay => {
+            (FaultEffect::Slowed { links, time }, Impairment::ExtraLatency(time / 8))
+        }
         _ => return None,
     };
     let host = pairs.first()?[0];

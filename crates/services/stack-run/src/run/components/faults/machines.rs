@@ -11,7 +11,7 @@ use splitbrain_stack_model::time::MS;
 
 use super::{Hit, Undo};
 use crate::backend::Signal;
-use crate::record::{Effect, EntryKind, ExitCause};
+use crate::record::{EntryKind, ExitCause, FaultEffect};
 use crate::run::world::{Endpoint, World, key};
 
 const POWER_CUT_LOSSES: [DiskLoss; 4] =
@@ -25,7 +25,7 @@ pub(super) fn hit_all(world: &mut World<'_>, fault: &Fault, names: &[String]) ->
         all.into_iter().filter_map(|it| hit(world, fault, it, None)).collect();
     let (first, mut effect) = (*hosts.first()?, effects.pop()?);
     if hosts.len() > 1 {
-        effect = Effect::Together { hosts, effect: effect.into() };
+        effect = FaultEffect::Together { hosts, effect: effect.into() };
     }
     Some((first, effect, Undo::All(steps)))
 }
@@ -50,22 +50,28 @@ pub(super) fn hit(
             }
             world.backend.signal(host, Signal::Pause);
             world.record.log(host, EntryKind::Paused);
-            return Some((host, Effect::Paused { time }, Undo::Resume(host)));
+            return Some((host, FaultEffect::Paused { time }, Undo::Resume(host)));
         }
         FaultKind::DiskFull => {
             world.backend.signal(host, Signal::FillDisk);
-            return Some((host, Effect::DiskFull { time }, Undo::Signal(host, Signal::FreeDisk)));
+            return Some((
+                host,
+                FaultEffect::DiskFull { time },
+                Undo::Signal(host, Signal::FreeDisk),
+            ));
         }
         FaultKind::ClockJump => {
             world.backend.signal(host, Signal::ShiftClock(fault.jump_ms.into()));
             let by = u64::from(fault.jump_ms.unsigned_abs()) * MS;
-            let effect = Effect::ClockJumped { by, is_back: fault.jump_ms < 0, time };
+            let effect = FaultEffect::ClockJumped { by, is_back: fault.jump_ms < 0, time };
             return Some((host, effect, Undo::Signal(host, Signal::ShiftClock(0))));
         }
-        FaultKind::Crash => (DiskLoss::KeepAll, ExitCause::Killed, Effect::Killed),
-        FaultKind::PowerCut => {
-            (disk_loss(world.settings.seed, fault, host), ExitCause::PowerLost, Effect::PowerLost)
-        }
+        FaultKind::Crash => (DiskLoss::KeepAll, ExitCause::Killed, FaultEffect::Killed),
+        FaultKind::PowerCut => (
+            disk_loss(world.settings.seed, fault, host),
+            ExitCause::PowerLost,
+            FaultEffect::PowerLost,
+        ),
         _ => return None,
     };
     if let Some(to) = unsent {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::ids::CallId;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::time::{MS, SECOND};
 
 use crate::races::step::Background;
@@ -36,7 +35,7 @@ pub(super) fn service_calls<'r>(
 ) -> impl DoubleEndedIterator<Item = (CallId, &'r Call)> {
     let calls = &run.world.record.calls;
     let all = (first..calls.len()).map(|it| (CallId(it), &calls.raw[it]));
-    all.filter(|(_, it)| it.class > CallClass::Control && run.system.program(it.from).is_service())
+    all.filter(|(_, it)| it.is_work() && run.system.program(it.from).is_service())
 }
 
 fn finds_something(call: &Call) -> bool {

@@ -4,7 +4,6 @@
 //! then need a second slot of the same pool, none of them can get it.
 
 use splitbrain_stack_model::ids::{CallId, ConnectionId, Side};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::pair::Pair;
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
@@ -206,7 +205,7 @@ impl Burst<'_, '_, '_> {
         let own = record.calls.iter_enumerated().skip(self.first_call).filter(|(_, call)| {
             held.is_some_and(|held| held.connection == call.connection)
                 && call.sent < self.released + STALL_MIN
-                && call.class > CallClass::Housekeeping
+                && !call.is_housekeeping()
         });
         trial.calls = own.map(|(id, _)| (id, Some(A))).collect();
         let root = self.held.first().map(|id| record.root(*id));

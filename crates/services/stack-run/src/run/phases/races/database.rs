@@ -21,7 +21,7 @@ use crate::races::facts::{Fact, Ids};
 use crate::races::step::Step;
 use crate::races::tables::{Location, Rows, Table};
 use crate::record::Call;
-use crate::record::footprint::{ANYTHING, is_redis, is_write, target};
+use crate::record::footprint::{ANYTHING, is_redis, target};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
@@ -191,7 +191,7 @@ impl Database {
     fn take_writes(&mut self, run: &Run<'_>) -> Writes {
         let (calls, mut writes) = (&run.world.record.calls.raw, Writes::default());
         for call in &calls[std::mem::replace(&mut self.seen, calls.len())..] {
-            if is_write(call) {
+            if call.may_write() {
                 self.data_disks.entry(call.kind.to).and_modify(|has_changed| *has_changed = true);
             }
 
@@ -199,7 +199,7 @@ impl Database {
             if is_redis(call) {
                 self.keys.add(call);
                 self.values.add(call, self.keys.database_of(call));
-            } else if is_write(call) && server.preset.is_some() && server.dialect().is_some() {
+            } else if call.may_write() && server.preset.is_some() && server.dialect().is_some() {
                 let is_own = Some(call.from) == run.system.operator;
                 let is_new = self.known_names.insert(target(call).into())
                     && self.tables.iter().all(|table| table.name != target(call));

@@ -5,7 +5,6 @@
 
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::messages::mail::SEND;
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::pair::{ClockChange, Pair, PairKind, Start};
 use splitbrain_stack_model::time::SECOND;
 
@@ -60,7 +59,7 @@ pub(super) fn plan(driver: &mut Driver<'_, '_>) -> Vec<Pair> {
     let record = &run.world.record;
     let services = || system.programs.iter_enumerated().filter(|(_, program)| program.is_service());
     let has_idle_worker = services().any(|(id, program)| {
-        let mut calls = record.calls.iter().filter(|call| call.class > CallClass::Control);
+        let mut calls = record.calls.iter().filter(|call| call.is_work());
         !program.listens && !calls.any(|call| call.kind.from == id)
     });
     let has_unused_stub = record.called_stubs(system).len() < system.stubs().count();

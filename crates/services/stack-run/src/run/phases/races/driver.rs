@@ -21,7 +21,6 @@ use crate::races::plan;
 use crate::races::step::Step;
 use crate::races::trial::{A, Reply, Trial, Trials};
 use crate::races::vary::SERIAL;
-use crate::record::footprint::is_write;
 use crate::record::{Call, bare};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -344,7 +343,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             let is_accepted =
                 call.response.as_ref().is_some_and(|it| it.outcome == Outcome::Success);
             let is_new = is_accepted && !self.run.world.record.replayed.contains(&id);
-            if !(is_stub && is_write(call) && is_new && self.activity.is_work(call)) {
+            if !(is_stub && call.may_write() && is_new && self.activity.is_work(call)) {
                 continue;
             }
             let name = call.kind.signature.to_string();

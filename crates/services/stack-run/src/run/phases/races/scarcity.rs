@@ -9,7 +9,7 @@ use crate::races::gaps::Gap;
 use crate::races::limits::{self, Room};
 use crate::races::plan;
 use crate::races::trial::{A, B, Schedule, Trial};
-use crate::record::footprint::{Footprint, is_write};
+use crate::record::footprint::Footprint;
 use crate::run::result::Halt;
 
 /// What a serial trial says about the limits that its request may check.
@@ -26,7 +26,7 @@ impl Clues {
     fn of(driver: &Driver<'_, '_>, serial: &Trial) -> Self {
         let calls =
             Vec::from_iter(serial.calls.iter().map(|(id, _)| &driver.run.world.record.calls[*id]));
-        let reads = Vec::from_iter(calls.iter().copied().filter(|call| !is_write(call)));
+        let reads = Vec::from_iter(calls.iter().copied().filter(|call| !call.may_write()));
         let tables = Footprint::of(reads.iter().copied()).touched;
         // SQLite's reads cannot be seen.
         let uses_sqlite = calls.iter().any(|call| call.is_sqlite_commit());

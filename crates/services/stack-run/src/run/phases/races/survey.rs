@@ -22,7 +22,6 @@ use super::driver::{Driver, User};
 use crate::races::recording::{Recorded, request_list};
 use crate::races::step::Step;
 use crate::races::trial::A;
-use crate::record::footprint::is_write;
 use crate::run::coordinator::Run;
 use crate::run::monitor::{SlowRequest, TrialNews};
 use crate::run::phases::startup::bring_up_all;
@@ -199,8 +198,8 @@ fn send_step(
     let (reply, response) = driver.finish(user, position, connection)?;
     let time = sent.elapsed();
     let Some(id) = reply.call else { return Ok(time) };
-    let may_write = is_write(&driver.run.world.record.calls[id])
-        || service_calls(driver.run, id.0).any(|it| is_write(it.1));
+    let may_write = driver.run.world.record.calls[id].may_write()
+        || service_calls(driver.run, id.0).any(|it| it.1.may_write());
     let longest = driver.run.system.settle.max(driver.activity.longest_period());
     driver.activity.settle(driver.run, if may_write { longest } else { BRIEF })?;
     driver.collect_webhooks(user);

@@ -12,7 +12,7 @@ use splitbrain_stack_model::ids::HostId;
 use super::ask;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
 use crate::record::Call;
-use crate::record::footprint::{is_write, target};
+use crate::record::footprint::target;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
@@ -37,7 +37,7 @@ pub(in crate::run::phases::races) struct Values {
 
 impl Values {
     pub(in crate::run::phases::races) fn add(&mut self, call: &Call, database: String) {
-        if !is_write(call) {
+        if !call.may_write() {
             return;
         }
 

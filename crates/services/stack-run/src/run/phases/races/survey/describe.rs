@@ -9,7 +9,7 @@ use splitbrain_stack_model::protocol::CallClass;
 use crate::races::step::{Step, Uncompared};
 use crate::races::vary::walk;
 use crate::record::Call;
-use crate::record::footprint::{Footprint, is_redis, is_write, target};
+use crate::record::footprint::{Footprint, is_redis, target};
 use crate::run::phases::races::activity::service_calls;
 use crate::run::phases::races::database::Database;
 use crate::run::phases::races::driver::Driver;
@@ -36,14 +36,13 @@ pub(super) fn describe(
     step.returns_json = serde_json::from_slice::<Value>(&response.body).is_ok();
     // A read may fill a cache, and a write may go to storage that the traffic does not show.
     let is_stored = |call: &&Call| {
-        call.class == CallClass::Opaque || is_write(call) && !database.is_bookkeeping(call)
+        call.class == CallClass::Opaque || call.may_write() && !database.is_bookkeeping(call)
     };
     step.writes |= !step.facts[pass].is_empty()
-        || is_write(request) && (calls.is_empty() || calls.iter().any(is_stored));
-    step.writes_logs |= is_write(request) && !step.footprint.written.is_empty();
+        || request.may_write() && (calls.is_empty() || calls.iter().any(is_stored));
+    step.writes_logs |= request.may_write() && !step.footprint.written.is_empty();
     step.reads_replica |= calls.iter().any(|it| system.replication.is_replica(it.to));
-    let commits =
-        calls.iter().filter(|it| it.class == CallClass::Write && Some(it.sent) <= request.ended);
+    let commits = calls.iter().filter(|it| it.is_durable_write() && Some(it.sent) <= request.ended);
     step.commits_twice |= commits.count() > 1;
     let keys = calls.iter().filter(|it| is_redis(it)).map(|it| it.resource.name().to_owned());
     step.shared_keys = keys.filter(|it| pass == 0 || step.shared_keys.contains(it)).collect();
@@ -68,14 +67,14 @@ pub(super) fn describe(
 
 /// Notes which of a step's writes the trials would compare.
 fn describe_writes(system: &System, database: &Database, step: &mut Step, calls: &[&Call]) {
-    for call in calls.iter().filter(|call| is_write(call)) {
-        let is_read = |read: &&Call| !is_write(read) && target(read) == target(call);
+    for call in calls.iter().filter(|call| call.may_write()) {
+        let is_read = |read: &&Call| !read.may_write() && target(read) == target(call);
         step.consulted.extend(calls.iter().any(is_read).then(|| target(call).into()));
         step.writes_ignored |= system.races.ignores(&call.kind.signature.to_string());
     }
     step.writes_ignored |= step.footprint.written.iter().any(|name| system.races.ignores(name));
 
-    for call in calls.iter().filter(|call| is_write(call) || call.class == CallClass::Opaque) {
+    for call in calls.iter().filter(|call| call.may_write() || call.class == CallClass::Opaque) {
         if let Some(store) = uncompared_store(system, database, call) {
             step.uncompared.entry(store).or_default().insert(target(call).into());
         }
@@ -104,9 +103,10 @@ pub(super) fn describe_resources(driver: &mut Driver<'_, '_>, position: usize, i
     step.burst_point = nested.or(calls.first()).map(|call| call.kind.clone());
 
     for write in
-        calls.iter().filter(|call| step.writes && call.is_file_operation() && is_write(call))
+        calls.iter().filter(|call| step.writes && call.is_file_operation() && call.may_write())
     {
-        let was_read = calls.iter().any(|read| !is_write(read) && read.resource == write.resource);
+        let was_read =
+            calls.iter().any(|read| !read.may_write() && read.resource == write.resource);
         step.commits_to_sqlite |= write.is_sqlite_commit();
         if was_read || write.is_sqlite_commit() {
             database.data_disks.insert(write.kind.from, true);

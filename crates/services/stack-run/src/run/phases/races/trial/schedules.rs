@@ -8,7 +8,7 @@ use splitbrain_stack_model::time::{MS, SECOND};
 use super::{OVER_A_SECOND, TrialRun};
 use crate::races::points::{Cut, Moment, Point};
 use crate::races::trial::{A, B, JobFate, RESUME_MINUTES, Schedule};
-use crate::record::footprint::{is_write, target};
+use crate::record::footprint::target;
 use crate::record::{Call, CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
 use crate::run::coordinator::Run;
@@ -232,7 +232,7 @@ impl TrialRun<'_, '_, '_> {
         self.release();
         let Some((_, trapped, _)) = self.trial.held else { return self.finish(A, id) };
         let earlier = Vec::from_iter(service_calls(self.driver.run, start));
-        let written = earlier.iter().filter(|(_, call)| is_write(call));
+        let written = earlier.iter().filter(|(_, call)| call.may_write());
         let job_data = set_of(written.map(|(_, call)| (call.kind.to, target(call).to_owned())));
         let crashed_at = self.driver.run.world.record.calls[trapped].sent;
         self.trial.has_interrupted_more = earlier.iter().any(|(other, call)| {
@@ -250,7 +250,7 @@ impl TrialRun<'_, '_, '_> {
             if is_over || run.world.record.calls.len() > calls_max {
                 let is_handled = service_calls(run, first).any(|(_, call)| {
                     let is_about_job = job_data.contains(&(call.kind.to, target(call).into()));
-                    is_about_job && is_write(call) && activity.changes_something(call)
+                    is_about_job && call.may_write() && activity.changes_something(call)
                 });
                 self.trial.job = Some(match (is_handled, is_over) {
                     (true, _) => JobFate::Handled,
