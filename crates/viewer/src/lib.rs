@@ -18,7 +18,6 @@ mod manual;
 mod markdown;
 mod pages;
 mod peer;
-#[doc(hidden)]
 pub mod pieces;
 mod references;
 mod rust_test;

@@ -18,14 +18,12 @@ std::thread_local! {
 /// In WebAssembly, a panic ends the program. The page then asks [`last_panic`] which call of
 /// [`caught`] it was, and repeats the run. This function begins such a run: these calls, counted
 /// from now, fail with their messages, and do not run their handlers.
-#[doc(hidden)]
 pub fn foresee_panics(panics: Vec<(u32, String)>) {
     CALLS.set(0);
     FORESEEN.set(panics);
 }
 
 /// The call and the message of the panic that has ended the program, if it was in a handler.
-#[doc(hidden)]
 pub fn last_panic() -> Option<(u32, String)> {
     CATCHING.get().then(|| (CALLS.get(), MESSAGE.take()))
 }
@@ -58,7 +56,6 @@ fn in_dependency(file: &str) -> Option<&str> {
 
 /// Runs `code` within a handler. If a panic in it is caught by others, as tokio catches that of a
 /// task, the handler fails with the first such panic.
-#[doc(hidden)]
 pub fn with_hidden_panics(code: impl FnOnce()) {
     FIRST.set(None);
     code();

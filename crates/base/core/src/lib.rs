@@ -12,40 +12,30 @@
 //! Start with `node.rs`, `context.rs` and `disk.rs`. Then read `fault.rs` and `lie.rs` for what can
 //! go wrong, and `history.rs`, `trace.rs` and `verdict.rs` for what a run produces.
 
-#[doc(hidden)]
 pub mod account;
 mod api;
 mod both;
 mod caught;
-#[doc(hidden)]
 pub mod collections;
-#[doc(hidden)]
 pub mod consensus;
 mod context;
 mod digest;
 mod disk;
-#[doc(hidden)]
 pub mod encoding;
 mod erased;
 mod error_code;
-#[doc(hidden)]
 pub mod evidence;
 mod fault;
-#[doc(hidden)]
 pub mod fixed_point;
 mod history;
 mod id;
 mod lie;
-#[doc(hidden)]
 pub mod moves;
 mod node;
 pub mod opaque;
-#[doc(hidden)]
 pub mod place;
-#[doc(hidden)]
 pub mod quantity;
 mod random;
-#[doc(hidden)]
 pub mod remark;
 mod rpc;
 mod rule;
@@ -54,7 +44,6 @@ mod shared_sort;
 mod side_by_side;
 mod state_change;
 pub mod story;
-#[doc(hidden)]
 pub mod symptom;
 mod time;
 mod trace;
@@ -62,7 +51,6 @@ mod verdict;
 pub mod workload;
 
 pub use api::{Api, Data};
-#[doc(hidden)]
 pub use both::Disks;
 pub use both::{Both, Given};
 pub use caught::{caught, file_of, foresee_panics, last_panic, with_hidden_panics};
@@ -77,11 +65,9 @@ pub use fault::{
 };
 pub use history::{Described, End, History, Operation, Outcome, Stamp};
 pub use id::{NodeId, OperationId, ProcessId, RequestId};
-#[doc(hidden)]
 pub use lie::Remark;
 pub use lie::{LIES, Lie, Remarks, Said, deceive, deceive_with, forged, is_no_lie, withheld};
 pub use node::{Node, Request, Response};
-#[doc(hidden)]
 pub use opaque::inner::Either;
 pub use random::{Key, Ratio, Rng};
 pub use rpc::{CallId, Rpc};
@@ -89,7 +75,6 @@ pub use rule::{broken_rule, contradiction, rule_name, short_hashes};
 pub use shapes::{Shape, Shapes};
 pub use shared_sort::SharedSort;
 pub use side_by_side::side_by_side;
-#[doc(hidden)]
 pub use state_change::{Citation, Cited};
 pub use state_change::{Printed, StateChange, StateLog, difference};
 pub use time::{Time, ms, us};

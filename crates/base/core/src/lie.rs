@@ -58,7 +58,6 @@ const WITHHOLDS: &str = "withholds ";
 
 /// What an engine has noted about a lying node. A trace stores it as a text, which only this type
 /// reads.
-#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Remark<'a> {
     /// The next event sends a false or an old message to the node with this name.

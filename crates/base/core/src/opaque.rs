@@ -116,7 +116,6 @@ pub trait OpaqueNode: Sized + 'static {
 }
 
 /// Builds the engine features that are available only for a [`Node`].
-#[doc(hidden)]
 pub trait WithValue {
     /// The type that is built.
     type For<N: OpaqueNode>;
@@ -208,18 +207,15 @@ impl<N: Node> OpaqueNode for N {
 }
 
 /// The source of an effect that an adapter requests. Stories show no line for it.
-#[doc(hidden)]
 pub const NO_LINE: &Location<'_> = Location::caller();
 
 /// The source of an effect of the node `N`, unless it has none.
-#[doc(hidden)]
 #[inline]
 pub fn source<N: OpaqueNode>(at: &'static Location<'static>) -> Option<&'static Location<'static>> {
     Some(at).filter(|_| N::IS_VALUE || at.file() != NO_LINE.file())
 }
 
 /// The text of a message for a trace. Its label is its first word.
-#[doc(hidden)]
 pub fn message_text(body: String) -> MessageText {
     let word = naming::word(&body);
     MessageText { label: if word.is_empty() { "message" } else { word }.into(), body }

@@ -115,7 +115,6 @@ impl Printed {
 
     /// Adds the numbers of elements in the node's collections to the counts of their fields. The
     /// disk is left out.
-    #[doc(hidden)]
     pub fn count_elements(&self, counts: &mut BTreeMap<String, u64>) {
         difference::count_elements(("", false), &self.node, 0, counts);
     }
@@ -170,7 +169,6 @@ impl StateLog {
     }
 
     /// Adds the lines of code that the handler of an event has executed.
-    #[doc(hidden)]
     pub fn cite(&mut self, event: EventId, heard: Vec<Heard>) {
         self.citations.add(event, heard);
     }

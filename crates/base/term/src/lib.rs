@@ -36,7 +36,6 @@ impl Interrupt {
     ///
     /// # Errors
     /// When the operating system refuses the signal handlers, or a thread.
-    #[doc(hidden)]
     #[expect(clippy::disallowed_methods, reason = "the thread only ends the program")]
     pub fn for_this_command() -> io::Result<&'static AtomicBool> {
         const GRACE: Duration = Duration::from_millis(1_500);

@@ -20,7 +20,6 @@ mod patch;
 mod plant;
 mod released_names;
 mod sources;
-#[doc(hidden)] // for the course and the site
 pub mod topics;
 
 // How it is compiled, and where.

@@ -59,7 +59,6 @@ pub fn at_stage(text: &str, stage: usize) -> Result<String, String> {
 ///
 /// # Errors
 /// When a mark lacks its partner, or names neither a stage nor a step.
-#[doc(hidden)]
 pub fn at_step(
     text: &str,
     stage: usize,

@@ -276,7 +276,6 @@ pub(crate) fn is_exact(verdict: &Verdict) -> bool {
 }
 
 /// The remark for a history without any dependency.
-#[doc(hidden)]
 pub const NOTHING_SHOWN: &str =
     "the transaction order cannot be inferred from these reads and writes";
 

@@ -21,24 +21,17 @@ pub mod anomaly;
 pub mod bank;
 mod budget;
 mod cache;
-#[doc(hidden)]
 pub mod cases;
 mod chat;
 pub mod consistency;
 mod contracts;
-#[doc(hidden)]
 pub mod counter;
-#[doc(hidden)]
 pub mod cycle;
-#[doc(hidden)]
 pub mod details;
 pub mod dht;
-#[doc(hidden)]
 pub mod echo;
 mod explain;
-#[doc(hidden)]
 pub mod graph;
-#[doc(hidden)]
 pub mod history_file;
 #[cfg(feature = "transactions")]
 pub mod isolation;
@@ -53,26 +46,22 @@ pub mod list_append;
 #[cfg(feature = "transactions")]
 pub mod memory;
 #[cfg(feature = "transactions")]
-#[doc(hidden)]
 pub mod raft;
 #[cfg(feature = "transactions")]
 pub mod rw_register;
 mod sequential;
 mod service;
-#[doc(hidden)]
 pub mod set_full;
 mod sharded_kv;
 pub mod show;
 pub mod spec;
 #[cfg(feature = "transactions")]
 mod store;
-#[doc(hidden)]
 pub mod table;
 #[cfg(feature = "transactions")]
 pub mod transaction;
 #[cfg(feature = "transactions")]
 mod txn;
-#[doc(hidden)]
 pub mod unique_ids;
 #[cfg(feature = "transactions")]
 pub mod weak_isolation;

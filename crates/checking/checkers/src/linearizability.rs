@@ -35,31 +35,24 @@
 
 mod breadth;
 mod candidates;
-#[doc(hidden)]
 pub mod cut;
 mod depth;
-#[doc(hidden)]
 pub mod fast;
 mod frontier;
 mod judge;
-#[doc(hidden)]
 pub mod minimal;
 mod online;
 mod parts;
 mod plan;
 mod recent;
-#[doc(hidden)]
 pub mod refute;
 mod steps;
 mod trail;
 
-#[doc(hidden)]
 pub use judge::judge_parts;
 pub use judge::{Asked, judge_object};
 pub use online::{Handle, Online};
-#[doc(hidden)]
 pub use parts::Parts;
-#[doc(hidden)]
 pub use trail::Recorded;
 
 use breadth::Breadth;
@@ -67,9 +60,6 @@ use depth::Depth;
 use parts::parts;
 
 use crate::Budget;
-#[doc(hidden)]
-pub use crate::sequential::OperationText as Told; // its name in version 0.1.0
-#[doc(hidden)]
 pub use crate::sequential::Refutation;
 use crate::sequential::Spec;
 pub use crate::sequential::{Answer, Entry, Failure, GaveUp, Named, OperationText, Placed, Words};
@@ -143,7 +133,6 @@ fn search_undecided<S: Spec>(spec: &S, entries: &[Entry<S::Call>], budget: Budge
 }
 
 /// The longest order that is possible in a history that is not linearizable.
-#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stuck<State> {
     pub order: Vec<Placed>,
@@ -154,7 +143,6 @@ pub struct Stuck<State> {
 }
 
 /// The result of a search. If the search was recorded, the result also has an order.
-#[doc(hidden)]
 pub struct Explored<State> {
     pub answer: Answer,
     pub configurations: u64,
@@ -181,7 +169,6 @@ const ALONE: u64 = 1 << 14;
 const TURN: u64 = 1 << 12;
 
 /// Runs only the depth-first search.
-#[doc(hidden)]
 pub fn search_in_depth<S: Spec>(
     spec: &S,
     entries: &[Entry<S::Call>],
@@ -200,7 +187,6 @@ pub fn search_in_depth<S: Spec>(
 }
 
 /// Runs both searches in turns.
-#[doc(hidden)]
 pub fn explore<S: Spec>(
     spec: &S,
     entries: &[Entry<S::Call>],

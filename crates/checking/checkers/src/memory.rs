@@ -47,9 +47,7 @@ use crate::budget::Budget;
 use crate::cases::operation_id;
 
 pub use access::Access;
-#[doc(hidden)]
 pub use access::Names;
-#[doc(hidden)]
 pub use ladder::ladder_named;
 pub use ladder::{Ladder, Rung, ladder};
 
@@ -185,7 +183,6 @@ pub fn judge(accesses: &[Access], model: Model, budget: Budget) -> Verdict {
 }
 
 /// Like [`judge`], for a history whose keys and values have names of their own.
-#[doc(hidden)]
 pub fn judge_named(
     accesses: &[Access],
     names: &dyn Names,

@@ -85,7 +85,6 @@ pub fn judge(history: &Transactions, options: &Options) -> Verdict {
 }
 
 /// Returns the anomalies of a history, without explanations.
-#[doc(hidden)]
 pub fn anomalies(history: &Transactions, options: &Options) -> Anomalies {
     isolation::anomalies(history, options, infer)
 }

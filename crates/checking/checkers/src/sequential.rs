@@ -143,7 +143,6 @@ pub trait Spec: Sync {
     }
 
     /// Like [`decide`](Self::decide), but only says whether the history is linearizable.
-    #[doc(hidden)]
     fn holds(&self, entries: &[Entry<Self::Call>]) -> Option<bool> {
         match self.decide(entries)? {
             Answer::Linearizable => Some(true),
@@ -153,7 +152,6 @@ pub trait Spec: Sync {
     }
 
     /// Finds a response that is wrong in every order, in one pass over the history.
-    #[doc(hidden)]
     fn refute(&self, _entries: &[Entry<Self::Call>]) -> Option<Refutation> {
         None
     }
@@ -170,7 +168,6 @@ pub trait Spec: Sync {
     }
 
     /// Whether a call leaves something that another one has found. A finding then shows both.
-    #[doc(hidden)]
     fn is_source(&self, _writer: &Self::Call, _reader: &Self::Call) -> bool {
         false
     }

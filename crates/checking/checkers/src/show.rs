@@ -17,7 +17,6 @@ mod lines;
 mod markdown;
 mod page;
 pub mod place;
-#[doc(hidden)]
 pub mod sheet;
 pub mod theme;
 pub mod visible;

@@ -194,7 +194,6 @@ impl Transactions {
     /// nothing, and the result of a read without a value counts as unknown. Returns the registers
     /// to which a transaction also wrote the initial value. Reads of this value there have no known
     /// source, so their results count as unknown.
-    #[doc(hidden)]
     pub fn begin_with(&mut self, initial: impl Fn(Name<'_>) -> Option<Value>) -> Vec<Key> {
         let keys = 0..number(self.key_count());
         self.initial = keys.clone().map(|key| initial(self.key_name(Key(key)))).collect();
@@ -439,7 +438,6 @@ impl Transactions {
     }
 
     /// The approximate size of this history in bytes, including the names of keys and values.
-    #[doc(hidden)]
     pub fn kept_bytes(&self) -> u64 {
         const PER_TRANSACTION: u64 = 21;
         let ops = size_of_val(&self.ops[..]) as u64;

@@ -49,20 +49,15 @@ use splitbrain_core::ErrorCode;
 
 use crate::{FileError, Limits, Value};
 
-#[doc(hidden)]
 pub use caveats::Caveats;
-#[doc(hidden)]
 pub use clocks::Disorder;
 pub use forms::{Form, forms, workloads};
-#[doc(hidden)]
 pub use mapping::Mapped;
 pub use options::{EventOrder, ReadOptions};
 pub use portions::{Portion, Portions};
-#[doc(hidden)]
 pub use proposal::Proposal;
 pub use records::{Nemesis, Records, Step};
 use source::Source;
-#[doc(hidden)]
 pub use usage::Doubt;
 use values::{Notation, Values};
 pub(crate) use write::our_line;

@@ -42,14 +42,10 @@ use crate::show::Shown;
 use crate::{Budget, FileError, Value, consistency, memory};
 
 pub use guess::{guess, judge_guessed};
-#[doc(hidden)]
 pub use losses::losses;
-#[doc(hidden)]
 pub use misfits::{doubt, mostly_phantoms};
 pub use stream::Stream;
-#[doc(hidden)]
 pub use successes::evidence_gap;
-#[doc(hidden)]
 pub use symptoms::symptom;
 pub use transactions::ASSUMPTIONS;
 
@@ -87,7 +83,6 @@ pub struct Object {
 }
 
 /// Something that reading or judging the histories of some objects depends on.
-#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fact {
     /// `--initial` sets the initial value of each of its parts.
@@ -153,13 +148,11 @@ impl Object {
     }
 
     /// Whether this holds of the object.
-    #[doc(hidden)]
     pub fn is(&self, fact: Fact) -> bool {
         self.facts.contains(&fact)
     }
 
     /// The options in this question that the judge of the object has no use for.
-    #[doc(hidden)]
     pub fn idle_options(&self, question: &Question<'_>) -> Vec<String> {
         let is_bank = self.is(Fact::Balances);
         let has_keys = self.models == Models::Transactions;

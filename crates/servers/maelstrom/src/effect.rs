@@ -18,7 +18,6 @@ use splitbrain_core::workload::Workload;
 use splitbrain_core::{ErrorCode, History, NodeId, Operation, Outcome, Time, remark};
 
 /// The kind of fault that suspends a node.
-#[doc(hidden)]
 pub const PAUSE: &str = "pause";
 /// The kind of fault that cuts the links between nodes.
 pub(crate) const PARTITION: &str = "partition";
@@ -46,14 +45,12 @@ pub struct Effect {
 
 impl Effect {
     /// The kind as reports show it. JSON output keeps the released name.
-    #[doc(hidden)]
     pub fn label(&self) -> &'static str {
         if self.kind == "lost folder" { "disk wipe" } else { self.kind }
     }
 }
 
 /// What is known of a test in which no partition has stopped a message.
-#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct IdlePartitions {
     /// Whether any partition began.
@@ -83,7 +80,6 @@ impl IdlePartitions {
 }
 
 /// The faults of a run while it is under way. They are numbered from zero, as they begin.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Tally {
     /// The kinds that were asked for, each with the reason for the case that none begins.

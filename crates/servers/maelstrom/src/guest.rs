@@ -34,7 +34,6 @@ use splitbrain_core::{
 use crate::protocol::{Envelope, Head, Init, Malformed, first_request, renamed, shown, write_line};
 use crate::timers::Timers;
 use demo::Demo;
-#[doc(hidden)]
 pub use demo::SLOWDOWN;
 
 /// A disk that can be kept in a file.

@@ -149,7 +149,6 @@ pub struct Observed {
     /// The first traceback of each node that wrote one, the earliest first.
     pub tracebacks: Vec<Traceback>,
     /// What had no effect, and the most frequent error. The verdict has its gaps already.
-    #[doc(hidden)]
     pub account: Account,
 }
 
@@ -260,7 +259,6 @@ fn weigh_misses<W: Judge>(Observed { effects, account, .. }: &mut Observed, traf
 }
 
 /// Adds the settings that differ from the usual ones, and have changed nothing.
-#[doc(hidden)]
 pub fn account_options<W: Judge>(options: &TestOptions, traffic: Traffic, account: &mut Account) {
     const DRAWS: u32 = 2_000;
     let (usual, none) = (TestOptions::maelstrom(&options.program), Sizes::default());

@@ -23,12 +23,10 @@ pub mod guest;
 pub mod host;
 pub mod lockstep;
 pub mod protocol;
-#[doc(hidden)]
 pub mod router;
 pub mod service;
 mod timers;
 
-#[doc(hidden)]
 pub use answer::read as read_answer;
 pub use host::{
     Concurrency, Distribution, HostError, Log, Metrics, Phase, Refusals, Report, TestOptions,

@@ -81,7 +81,6 @@ impl<W: Workload> Lockstep<W> {
     ///
     /// # Errors
     /// When the program cannot be started, or does not agree.
-    #[doc(hidden)]
     pub fn named(
         program: &Path,
         args: &[OsString],
@@ -143,13 +142,11 @@ impl<W: Workload> Lockstep<W> {
     }
 
     /// Whether a node has called a service, such as `lin-kv`, in any run so far.
-    #[doc(hidden)]
     pub fn uses_services(&self) -> bool {
         self.witness.uses_services()
     }
 
     /// What the runs so far have shown of the program.
-    #[doc(hidden)]
     pub fn witness(&self) -> &Witness {
         &self.witness
     }

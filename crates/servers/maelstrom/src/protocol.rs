@@ -158,7 +158,6 @@ fn reason(error: &serde_json::Error) -> String {
 }
 
 /// A short request of a workload that needs no earlier one, and changes something if any does.
-#[doc(hidden)]
 pub fn first_request<W: Workload>() -> String {
     let requests = (0..64).map(|seed| W::generate(Draw::new(Key::new(seed), 0)));
     let texts =

@@ -18,7 +18,6 @@ const ANSWER_MAX: u64 = 16 << 20;
 
 /// Sends a request to the servers at this port and the next ones. Returns the response or the
 /// error as a line for people, with the name of its server.
-#[doc(hidden)]
 pub fn ask(first: u16, servers: u16, request: &str) -> io::Result<Result<String, String>> {
     let body: Value = serde_json::from_str(request)
         .map_err(|why| io::Error::other(format!("the request is not JSON: {why}")))?;

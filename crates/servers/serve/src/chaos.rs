@@ -61,7 +61,6 @@ pub use action::Action;
 pub use compat::{
     Counted, HasError, Ordeal, Run, chaos, chaos_until_error, counted, operate, rolling_restart,
 };
-#[doc(hidden)]
 pub use logs::Log;
 pub use orders::Ordered;
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
@@ -133,10 +132,8 @@ pub struct Observed {
     /// The first traceback of each server that wrote one, the earliest first.
     pub tracebacks: Vec<Traceback>,
     /// The errors that the clients got.
-    #[doc(hidden)]
     pub errors: Errors,
     /// What each server has written.
-    #[doc(hidden)]
     pub logs: Vec<Log>,
 }
 

@@ -58,7 +58,6 @@ pub fn run(
 }
 
 /// Does the same as [`run`], and suggests this command for a first request.
-#[doc(hidden)]
 pub fn run_suggesting(
     cluster: &Cluster,
     command: Option<&str>,
@@ -74,7 +73,6 @@ pub fn run_suggesting(
 }
 
 /// Runs a cluster of miners in demo mode, suggests these commands, and reports each block.
-#[doc(hidden)]
 pub fn run_miners(
     cluster: &Cluster,
     commands: &[String],

@@ -7,7 +7,6 @@
 //! `compose` describes the services, and `store` gets an `image` for each. It asks the `engine` for
 //! an `archive`, whose layers `unpack` flattens.
 
-#![doc(hidden)]
 #![expect(clippy::disallowed_methods, reason = "this crate runs programs and keeps a cache")]
 
 mod archive;

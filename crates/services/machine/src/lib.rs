@@ -12,7 +12,6 @@
 //! This crate requires Linux on x86-64 or aarch64, and is neither a sandbox nor a public API.
 //! Read `wire.rs`, `machine.rs` and `supervisor.rs` first, then `subject.rs` and `cluster.rs`.
 
-#![doc(hidden)]
 #![expect(
     clippy::disallowed_methods,
     reason = "this crate works with real processes, threads and environment variables"

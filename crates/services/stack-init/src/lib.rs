@@ -10,7 +10,6 @@
 //! of the result, which is written as a `document`. `client` adds a request list. Nothing here is a
 //! public API.
 
-#![doc(hidden)]
 #![expect(
     clippy::disallowed_methods,
     reason = "recording a visit needs sockets, clocks and threads"

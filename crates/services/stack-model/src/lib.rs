@@ -3,8 +3,6 @@
 //! Nothing here runs a program. `config` reads the file, `protocol` decodes a connection's bytes
 //! into calls, and `recipe` describes the faults of one run. Nothing here is a public API.
 
-#![doc(hidden)]
-
 pub mod collect;
 pub mod config;
 pub mod ids;

@@ -8,7 +8,6 @@
 //! and stubs that run inside splitbrain, and `runner` sets a system up for many runs. All text
 //! leaves through `output`. Nothing here is a public API.
 
-#![doc(hidden)]
 #![expect(
     clippy::disallowed_methods,
     reason = "this crate is a border to the real world: processes, sockets, clocks, threads"

@@ -55,8 +55,6 @@ pub use explore::explore;
 pub use explored::{Explored, Followed};
 pub use model::{CLIENTS_MAX, Model, NODES_MAX, OPERATIONS_MAX, Property, Says, Shareable, View};
 pub use plan::{Control, Limits, Plan, Progress, Reductions, Stopped, Strategy};
-#[doc(hidden)]
-pub use play::ScenarioPart as Told; // its name in version 0.1.0
 pub use play::stage::{Opening, Staged};
 pub use play::{Played, ScenarioPart};
 pub use replay::{Replay, replay};

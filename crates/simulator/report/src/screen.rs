@@ -149,7 +149,6 @@ impl Screen<'_> {
     }
 
     /// The same, and the screen says which share of these requests its latency covers.
-    #[doc(hidden)]
     pub fn render_for(&self, requests: Requests, style: Style, notes: &[String]) -> String {
         let rows = ROWS.saturating_sub(notes.len());
         let with = |causes| Self { causes, ..self.clone() }.lines(COLUMNS, Some(rows), requests);

@@ -29,7 +29,6 @@ pub enum RunFormat {
 }
 
 /// The format of a bug report, which only `system.toml` runs have.
-#[doc(hidden)]
 pub const MARKDOWN: &str = "markdown";
 
 /// The maximum number of messages and notes in a sequence diagram. Mermaid refuses long texts.
@@ -104,7 +103,6 @@ pub fn convert(run: &Path, to: RunFormat, out: Option<&Path>) -> Result<u8> {
 }
 
 /// Writes the bug report that was saved with a run, to a file or to standard output.
-#[doc(hidden)]
 pub fn export_bug_report(run: &Path, out: Option<&Path>) -> Result<u8> {
     let found = runs::find(runs::RUNS.as_ref(), &run.to_string_lossy())?;
     let file = if found.is_dir() { &found } else { found.parent().unwrap_or(&found) }

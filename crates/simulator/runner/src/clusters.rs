@@ -135,7 +135,6 @@ impl Clusters {
 
     /// For a node with deployments: these clusters, and then further ones with traits. Also returns
     /// the number and the variety of the first ones.
-    #[doc(hidden)]
     pub fn with_traits(mut self) -> (Self, (u64, Variety)) {
         /// As many as have only a temper in any test.
         const MEASURED: u64 = 50;

@@ -25,7 +25,6 @@ pub mod columns;
 mod deploying;
 mod nearest;
 pub mod options;
-#[doc(hidden)]
 pub mod outputs;
 mod progress;
 mod saved;
@@ -39,7 +38,6 @@ pub mod explore;
 pub mod play;
 pub mod replay;
 pub mod sim;
-#[doc(hidden)]
 pub mod stage;
 mod sweep;
 
@@ -53,6 +51,5 @@ pub use nearest::nearest;
 pub use program::{Program, Stop, Typed, built_in};
 pub use progress::{SHRINK_OF_PROCESSES, watched};
 pub use saved::{HISTORY, is_history, read_baseline, read_recipe, read_text, text_of};
-#[doc(hidden)]
 pub use settings::described;
 pub use settings::{Settings, Tolerates};

@@ -81,7 +81,6 @@ struct Described {
 ///
 /// # Errors
 /// When a key or a value is unknown.
-#[doc(hidden)]
 pub fn described<N: OpaqueNode<Api: Judge>>(
     name: &str,
     text: &str,

@@ -38,7 +38,6 @@ mod unfit;
 
 pub use budget::Budget;
 use chunks::{Sum, Work};
-#[doc(hidden)]
 pub(crate) use claim::claim;
 pub use describe::describe;
 pub use difference::first_difference;

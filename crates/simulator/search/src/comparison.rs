@@ -31,7 +31,6 @@ use measure::Measure;
 pub const TOLERANCE_PERCENT: u32 = 2;
 
 /// The most runs in a comparison whose seeds the user has not chosen.
-#[doc(hidden)]
 pub const RUNS_MAX: u64 = 800;
 
 /// So many equal clusters are compared even if most others differ. A new trait changes
@@ -132,7 +131,6 @@ impl Comparison {
 
     /// The seeds to add to the first `done` runs, if a measure leans one way but is not yet
     /// significant.
-    #[doc(hidden)]
     pub fn next_seeds(&self, done: u64) -> Option<Range<u64>> {
         let leans = self.differences.iter().any(|it| it.leans);
         (leans && done < RUNS_MAX && self.validity() == Validity::Valid)
@@ -146,7 +144,6 @@ impl Comparison {
 
     /// Adds the first handler at which the two nodes differ, from their traces for the recipe of
     /// the [worst seed](Self::worst_seed).
-    #[doc(hidden)]
     #[must_use]
     pub fn with_traces(self, old: &Trace, new: &Trace) -> Self {
         Self { parting: Parting::of(old, new), ..self }

@@ -14,7 +14,6 @@ mod sweep;
 
 mod terminal;
 
-#[doc(hidden)] // for the course and its programs
 pub mod grade;
 
 mod compat;
@@ -25,18 +24,15 @@ pub mod exercise {
     pub use crate::compat::*;
 }
 
-#[doc(hidden)]
 pub use account::{Asked, Effects, Need};
 pub use campaign::{
     Budget, Control, Failure, Plan, Progress, Report, campaign, campaign_measured,
     campaign_with_health_check, describe, examine,
 };
-#[doc(hidden)]
 pub use campaign::{
     account_ahead, campaign_with_early_finding, campaign_with_effects, first_difference,
 };
 pub use coverage::Coverage;
-#[doc(inline)]
 pub use grade::task;
 pub use judging::judging;
 pub use measured::Measured;

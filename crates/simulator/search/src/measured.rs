@@ -116,7 +116,6 @@ impl Measured {
     }
 
     /// The same verdict with this account. A search that has ended early has no gaps to name.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_account(mut self, mut account: Account) -> Self {
         if self.report.validity() != Validity::Valid {
@@ -128,7 +127,6 @@ impl Measured {
     }
 
     /// What was asked for and had no effect, and the most frequent error.
-    #[doc(hidden)]
     pub const fn account(&self) -> &Account {
         &self.account
     }

@@ -27,23 +27,18 @@ mod draw;
 mod shrink;
 
 pub use draw::choice::Choice;
-#[doc(hidden)]
 pub use draw::deployed::faults_of_incidents;
 pub use draw::deployed::{Deployed, draw_deployed};
-#[doc(hidden)]
-#[doc(hidden)]
 pub use draw::traits::long_run::{LONG_RUN_SEED, has_long_run};
 pub use draw::traits::{needed_traits, trait_names, traits_of};
 pub use draw::{draw_world, nemesis};
 pub use measures::metrics::{Histogram, Metrics};
 pub use recipe::assumptions::{Asking, Assumptions, Delivery};
 pub use recipe::config::{Config, Variety};
-#[doc(hidden)]
 pub use recipe::declared::Declared;
 pub use recipe::faults::FaultPlan;
 pub use recipe::latency::Latency;
 pub use recipe::links::{Burst, Links, Sent, Timed};
-#[doc(hidden)]
 pub use recipe::processes::{Installed, Processes};
 pub use recipe::promises::{Duty, Tolerance};
 pub use recipe::{Planned, Recipe, RecipeError, deployment};
@@ -51,15 +46,12 @@ pub use run::clients::{Answer, Clients, JudgeFaults, Judging};
 pub use run::cluster::{
     Act, AnswerKind, Ask, Clocks, Cluster, Failure, Input, Operations, SIGNAL, Signal, Slot,
 };
-#[doc(hidden)]
 pub use run::hosted::{Added, Goal, Pulse};
 pub use run::hosted::{Hosted, Isolation, Rule, View};
-#[doc(hidden)]
 pub use run::kinds::Kinds;
 pub use run::network::{Network, Transit, cut_links};
 pub use run::nondeterminism::{advice_on_order, is_about_order};
 pub use run::recorder::Detail;
-#[doc(hidden)]
 pub use run::sockets::{CLOSES, DIALS};
 pub use run::subject::Subject;
 pub use run::world::{
@@ -67,8 +59,6 @@ pub use run::world::{
     Staging, Timeline, add_state_changes, alike, provoked, run, run_afresh, run_measured,
     run_unjudged, run_with_states, run_with_timeline, staged,
 };
-#[doc(hidden)]
 pub use run::world::{DEGRADED, GROWS, Observed, run_observed};
 pub use shrink::{Effort, Shrunk, shrink, shrink_until, without_node};
-#[doc(hidden)]
 pub use splitbrain_core::encoding as bytes;

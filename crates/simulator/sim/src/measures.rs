@@ -25,7 +25,6 @@ pub use amount::Amount;
 pub use durations::Durations;
 pub use limit::Limit;
 pub use measure::Measure;
-#[doc(hidden)]
 pub use measure::{COSTS, Cost};
 pub use pool::Pool;
 pub use reading::Reading;

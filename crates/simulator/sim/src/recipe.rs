@@ -173,7 +173,6 @@ pub struct Recipe {
     pub deployment: Option<Box<Deployment>>,
     /// How programs in other languages are named and run. In files without this field, they support
     /// lockstep, and their nodes count from n1.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub processes: Option<Box<Processes>>,
     /// For [`Delivery::Connections`](crate::Delivery::Connections): whether a message of the first
@@ -182,11 +181,9 @@ pub struct Recipe {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) connected_at_start: bool,
     /// The numbers that `cx.parameter` returns in this cluster. Files without this field have none.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<String, u64>,
     /// Whether it was drawn as a mild cluster, with few faults. This does not change the run.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub mild: bool,
     /// The time after the last fault from which the service must be as good as without faults.

@@ -61,7 +61,6 @@ use setup::Setup;
 const ORDER_BYTES_MAX: usize = 4_096;
 
 /// Changes whenever a design can get a different result. Saved results name it.
-#[doc(hidden)]
 pub const MODEL_VERSION: u32 = 2;
 
 #[derive(Deserialize)]
@@ -82,7 +81,6 @@ enum Order {
 ///
 /// # Errors
 /// If the order is malformed, or names an unknown level, control or option.
-#[doc(hidden)]
 pub fn respond(order: &str) -> Result<String, String> {
     if order.len() > ORDER_BYTES_MAX {
         return Err(format!("the design is longer than {ORDER_BYTES_MAX} bytes"));

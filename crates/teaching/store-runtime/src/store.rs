@@ -7,7 +7,6 @@ mod servers;
 pub mod storage;
 
 pub use launcher::main;
-#[doc(hidden)] // for exported stores that don't replicate yet
 pub use launcher::single_server;
 pub use splitbrain_core::consensus::Status;
 pub use splitbrain_core::workload::store::{

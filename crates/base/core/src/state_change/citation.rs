@@ -50,7 +50,6 @@ pub enum Cited<'a> {
 
 impl Trace {
     /// The recorded lines of code. A trace has them if it has changes of state.
-    #[doc(hidden)]
     pub fn citations(&self) -> impl Iterator<Item = Citation<'_>> {
         let event =
             |it: &str| it.parse().ok().map(EventId).filter(|id| id.index() < self.events.len());

@@ -129,7 +129,6 @@ impl Trace {
     }
 
     /// The fields of a node after the handler of this event, each with its content.
-    #[doc(hidden)]
     pub fn fields_at(&self, event: EventId, node: NodeId) -> BTreeMap<&str, &str> {
         let mut fields = BTreeMap::new();
         for rest in self.texts.iter().filter_map(|text| text.strip_prefix(FIELD)) {

@@ -143,12 +143,6 @@ impl<S: Spec> Failure<'_, S> {
         self.words.operation(entry)
     }
 
-    /// The old name of [`operation`](Self::operation).
-    #[doc(hidden)]
-    pub fn told(&self, entry: usize) -> OperationText {
-        self.operation(entry)
-    }
-
     /// Whether `a` returned before the request of `b`.
     pub fn precedes(&self, a: usize, b: usize) -> bool {
         self.entries[a].returned.is_some_and(|end| end < self.entries[b].invoked)
@@ -156,7 +150,6 @@ impl<S: Spec> Failure<'_, S> {
 
     /// Names a read that lacks a value that was added before the read began. `lacking` returns the
     /// value that a call adds, if the read lacks it and no call removes it.
-    #[doc(hidden)]
     pub fn lacks(&self, lacking: impl Fn(&S::Call) -> Option<u64>) -> Option<Named> {
         let before = (0..self.entries.len()).filter(|entry| self.precedes(*entry, self.at));
         let found = |entry: usize| Some((entry, lacking(&self.entries[entry].call)?));

@@ -77,7 +77,6 @@ impl ReadOptions {
     }
 
     /// Leaves out requests without a value whose function no data type has, such as `refresh`.
-    #[doc(hidden)]
     #[must_use]
     pub const fn skip_idle(mut self) -> Self {
         self.skips_idle = true;
@@ -85,7 +84,6 @@ impl ReadOptions {
     }
 
     /// Says what a field holds, or what a word means.
-    #[doc(hidden)]
     #[must_use]
     pub fn map(mut self, mapped: Mapped) -> Self {
         self.mapping.push(mapped);

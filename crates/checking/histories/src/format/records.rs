@@ -139,7 +139,6 @@ impl<P: Iterator<Item = Portion>> Records<P> {
     }
 
     /// What had to be assumed so far.
-    #[doc(hidden)]
     pub const fn caveats(&self) -> &Caveats {
         &self.caveats
     }

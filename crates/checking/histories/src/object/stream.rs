@@ -108,7 +108,6 @@ impl Stream {
     }
 
     /// Says what is missing, if the transactions are too little evidence.
-    #[doc(hidden)]
     pub fn evidence_gap(&self) -> Option<String> {
         let history = &self.reading.history;
         let is_read = |op: MicroOp<'_>| matches!(op, MicroOp::Read { .. });

@@ -88,7 +88,6 @@ struct Parts {
 
 impl Traceback {
     /// The first traceback in the log of a node.
-    #[doc(hidden)]
     pub fn first_in(node: &str, log: &str) -> Option<Self> {
         let mut first = FirstTraceback::default();
         log.lines().for_each(|line| first.hear(line));

@@ -199,7 +199,6 @@ impl Node for Swim {
 }
 
 /// A node that embeds [`Swim`], possibly to serve a different workload.
-#[doc(hidden)] // for the built-in node `swim`
 pub trait Host: Node<Message = Message, Timer = Timer, Disk = Wal<u64, u64>> {
     /// How long a suspected member has to refute the suspicion.
     const SUSPICION: Duration;
@@ -210,7 +209,6 @@ impl Host for Swim {
 }
 
 /// The handlers that a [`Host`] delegates to.
-#[doc(hidden)]
 impl Swim {
     pub fn join(cx: &mut Context<impl Host>) -> Self {
         let alive = |incarnation| Claim { incarnation, state: State::Alive };

@@ -115,7 +115,6 @@ impl About {
     }
 
     /// The same without the story, which takes most of the time and of the code.
-    #[doc(hidden)]
     pub fn without_story(
         evidence: &Evidence<'_>,
         verdict: &Value,

@@ -38,7 +38,6 @@ impl Budget {
         Self::Events(if cfg!(debug_assertions) { Self::EVENTS / 10 } else { Self::EVENTS });
 
     /// The events that runs with these metrics take from a budget.
-    #[doc(hidden)]
     pub const fn events_of(metrics: &Metrics) -> u64 {
         metrics.events
             + metrics.bytes / BYTES_PER_EVENT
@@ -47,7 +46,6 @@ impl Budget {
     }
 
     /// The default for code of unknown speed.
-    #[doc(hidden)]
     pub const FOREIGN: Self = match Self::STANDARD {
         Self::Events(events) => Self::EventsWithin(events, Duration::from_secs(10)),
         other => other,

@@ -84,7 +84,6 @@ impl Baseline {
     }
 
     /// Adds the runs of `later`, whose seeds must follow those of this baseline.
-    #[doc(hidden)]
     pub fn append(&mut self, later: Self) {
         self.clusters.extend(later.clusters);
     }

@@ -9,7 +9,6 @@ use super::{Graded, Grader, Medal, Standing};
 
 impl Grader<'_> {
     /// A result without medals that shows this finding, followed by the lines of `transcript`.
-    #[doc(hidden)]
     pub fn failed_scenario(&self, finding: &Finding, transcript: &[String]) -> Graded {
         let mut graded = Graded::new(self.exercise);
         graded.verdict = Validity::Invalid;

@@ -28,7 +28,6 @@ pub const RUNS: &str = ".splitbrain/runs";
 /// The name that stands for the newest run.
 pub const LATEST: &str = "latest";
 /// The files that [`rerun`] may write.
-#[doc(hidden)]
 pub const FILES: [&str; 10] = [
     "verdict.json",
     "recipe.json",

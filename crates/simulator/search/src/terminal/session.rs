@@ -118,7 +118,6 @@ impl Session {
     ///
     /// # Errors
     /// When the program cannot run in these clusters.
-    #[doc(hidden)]
     pub fn run_within(
         &self,
         subject: &dyn Subject,
@@ -134,7 +133,6 @@ impl Session {
     ///
     /// # Errors
     /// When the program cannot run in these clusters.
-    #[doc(hidden)]
     pub fn run_as_asked(
         &self,
         subject: &dyn Subject,
@@ -184,7 +182,6 @@ impl Session {
     ///
     /// # Errors
     /// When the verdict cannot be written.
-    #[doc(hidden)]
     pub fn tell_measured(&self, measured: &Measured) -> Result<Option<PathBuf>, SessionError> {
         self.tell_with(measured, None, None)
     }

@@ -29,7 +29,6 @@ impl<'a> Deployed<'a> {
     }
 
     /// The same program for a grader, with these duties.
-    #[doc(hidden)]
     #[must_use]
     pub const fn owing(self, duties: &'a [Duty]) -> Self {
         Self { duties: Some(duties), ..self }

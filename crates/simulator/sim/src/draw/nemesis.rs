@@ -28,7 +28,6 @@ use splitbrain_core::{
 use crate::run::world::random_crash;
 use crate::{Config, Planned};
 
-#[doc(hidden)] // its released path
 pub use crate::FaultPlan;
 
 /// The minimum duration of a fault, long enough for usual timeouts to notice it.

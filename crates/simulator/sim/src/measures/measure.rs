@@ -64,7 +64,6 @@ pub enum Measure {
 }
 
 /// The words for a measure that is a cost.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Cost {
     /// The measure.
@@ -79,7 +78,6 @@ pub struct Cost {
 }
 
 /// All costs.
-#[doc(hidden)]
 #[rustfmt::skip]
 pub static COSTS: [Cost; 11] = [
     cost(Measure::MessagesPerOperation, "messages-per-operation", "messages per operation", "messages/op",

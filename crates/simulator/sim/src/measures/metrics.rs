@@ -68,7 +68,6 @@ pub struct Metrics {
 
 impl Metrics {
     /// Takes the figures that only the judge of a run knows.
-    #[doc(hidden)]
     pub fn take_from(&mut self, verdict: &Verdict) {
         verdict.spread_ns.iter().for_each(|delay| self.spread.record(*delay));
         self.confirmed = verdict.count(remark::CONFIRMED);

@@ -26,7 +26,6 @@ impl Reading {
 }
 
 /// For the grading of exercises.
-#[doc(hidden)]
 impl Reading {
     /// A value of no single cluster. The limit loses the reason for its value.
     pub fn new(limit: &Limit, value: Option<Amount>) -> Self {

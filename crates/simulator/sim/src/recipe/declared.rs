@@ -14,7 +14,6 @@ use splitbrain_core::FaultKind;
 use crate::Variety;
 
 /// What the author of a node says about it.
-#[doc(hidden)]
 #[derive(Clone, Default, Debug)]
 pub struct Declared {
     /// The numbers of `cx.parameter` that are drawn for each cluster, each with its range.

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::NodeId;
 
 /// How the programs of a cluster are named and run.
-#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -31,7 +30,6 @@ pub struct Processes {
 }
 
 /// What is installed on one machine.
-#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]

@@ -41,7 +41,6 @@ const DIVIDED_EVERY: u64 = 8;
 
 impl Recipe {
     /// Returns the same recipe with these duties.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_duties(mut self, duties: &[Duty]) -> Self {
         self.duties = duties.into();

@@ -48,7 +48,6 @@ pub enum Input {
 }
 
 /// News for a node that is neither a message nor one of its timers.
-#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Signal {
@@ -58,7 +57,6 @@ pub enum Signal {
 }
 
 /// In a trace, a signal is a timer whose name is this mark and a sentence.
-#[doc(hidden)]
 pub const SIGNAL: &str = "! ";
 
 impl fmt::Display for Signal {
@@ -216,20 +214,17 @@ pub trait Cluster {
     fn omit_remarks(&mut self) {}
 
     /// The judge of the statuses that the nodes report, if there is one.
-    #[doc(hidden)]
     fn observer(&self) -> Option<Box<dyn Observer>> {
         None
     }
 
     /// The statuses that the last handler of this node has reported.
-    #[doc(hidden)]
     fn statuses(&mut self, node: NodeId) -> Vec<Status> {
         let _ = node;
         Vec::new()
     }
 
     /// Whether an unsynced write of this node removes the beginning of its log.
-    #[doc(hidden)]
     fn is_compacting(&self, node: NodeId) -> bool {
         let _ = node;
         false
@@ -250,85 +245,72 @@ pub trait Cluster {
     fn synced(&mut self, node: NodeId, writes: u32);
 
     /// Whether `node` goes on while these writes are synced. If so, the sync counts as begun.
-    #[doc(hidden)]
     fn sync_in_background(&mut self, node: NodeId, writes: u32) -> bool {
         let _ = (node, writes);
         false
     }
 
     /// A timer whose expiry gives `node` this signal; `None` if the node takes no signals.
-    #[doc(hidden)]
     fn signal(&mut self, node: NodeId, signal: Signal) -> Option<Slot> {
         let _ = (node, signal);
         None
     }
 
     /// Over TCP: the segments that close the connections of a node whose program was killed.
-    #[doc(hidden)]
     fn closings(&mut self, node: NodeId) -> Vec<Act> {
         let _ = node;
         Vec::new()
     }
 
     /// Over TCP: the handshakes with `node` that have not ended, once more, each with its sender.
-    #[doc(hidden)]
     fn dials_to(&mut self, node: NodeId) -> Vec<(NodeId, Act)> {
         let _ = node;
         Vec::new()
     }
 
     /// Over TCP: the answer to a segment of `from` that reaches a machine without its program.
-    #[doc(hidden)]
     fn reset(&mut self, from: NodeId, message: Slot) -> Option<Act> {
         let _ = (from, message);
         None
     }
 
     /// What the reader of a failure should know about this run.
-    #[doc(hidden)]
     fn advice(&self) -> Vec<String> {
         Vec::new()
     }
 
     /// What the nodes assume of their links and their clients.
-    #[doc(hidden)]
     fn assumptions(&self) -> Assumptions {
         Assumptions::default()
     }
 
     /// Whether the nodes are opaque: [`state`](Self::state) works, but there are no copies.
-    #[doc(hidden)]
     fn is_opaque(&self) -> bool {
         false
     }
 
     /// Whether there are assertions over the whole cluster.
-    #[doc(hidden)]
     fn has_rules(&self) -> bool {
         false
     }
 
     /// The name and the message of such an assertion, when it fails for the first time.
-    #[doc(hidden)]
     fn broken_rule(&mut self, is_busy: &dyn Fn(NodeId) -> bool) -> Option<(&'static str, String)> {
         let _ = is_busy;
         None
     }
 
     /// The name and the message of a goal that has not held at any call of this function.
-    #[doc(hidden)]
     fn missed_goal(&mut self) -> Option<(&'static str, String)> {
         None
     }
 
     /// The kinds of timers and messages so far.
-    #[doc(hidden)]
     fn kinds(&mut self) -> Kinds {
         Kinds::default()
     }
 
     /// The open work of all nodes that are up.
-    #[doc(hidden)]
     fn open_work(&self) -> Vec<(NodeId, String)> {
         Vec::new()
     }
@@ -347,7 +329,6 @@ pub trait Cluster {
     }
 
     /// The number of handlers so far in which a liar has sent a false message.
-    #[doc(hidden)]
     fn forged(&self) -> u64 {
         0
     }
@@ -388,7 +369,6 @@ pub trait Cluster {
     }
 
     /// What a node has counted and reported, if the run has a deployment.
-    #[doc(hidden)]
     fn meters(&mut self, node: NodeId) -> Option<&mut Meters> {
         let _ = node;
         None
@@ -502,26 +482,22 @@ pub trait Operations {
     fn spell_out(&self, planned: &Planned) -> Option<serde_json::Value>;
 
     /// Whether each request writes values of its own, so that it must not be repeated.
-    #[doc(hidden)]
     fn are_transactions(&self) -> bool {
         false
     }
 
     /// Counts how these operations have ended.
-    #[doc(hidden)]
     fn successes(&self, operations: &[OperationId]) -> Successes {
         let _ = operations;
         Successes::default()
     }
 
     /// Adds the errors that the clients got, and notes whether a drawn key has changed a request.
-    #[doc(hidden)]
     fn observe(&self, errors: &mut Errors, has_keys: &mut bool) {
         let _ = (errors, has_keys);
     }
 
     /// What has happened in the history so far, if it has this finding.
-    #[doc(hidden)]
     fn symptom(&self, faults: &[Injection], finding: &Finding) -> Option<Symptom> {
         let _ = (faults, finding);
         None

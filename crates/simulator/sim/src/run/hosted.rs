@@ -62,7 +62,6 @@ const GUARD_REQUESTS: u32 = 2_000;
 const GUARD_UNSYNCED: u32 = 16;
 
 /// What makes code repeat that draws its own random numbers, or reads the system's clocks.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct Isolation {
     /// Performs a run, with this seed for its random numbers.
@@ -100,7 +99,6 @@ type NewObserver = fn() -> Box<dyn Observer>;
 type NewPulse = fn(&Recipe) -> Box<dyn Pulse>;
 
 /// Is told of each handler in one run, so that another thread can notice one that never returns.
-#[doc(hidden)]
 pub trait Pulse {
     /// A handler is about to run. A failure takes its place, and ends the run.
     fn begin(&mut self) -> Result<(), Failure>;
@@ -217,7 +215,6 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     }
 
     /// Returns the same node with these further goals.
-    #[doc(hidden)]
     #[must_use]
     pub fn also_aiming_at(mut self, goals: Vec<Goal<N>>) -> Self {
         self.goals.extend(goals);
@@ -225,7 +222,6 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     }
 
     /// Returns the same node with these declarations: see [`Subject::declared`].
-    #[doc(hidden)]
     #[must_use]
     pub fn declaring(mut self, declared: Declared) -> Self {
         self.declared = Some(Declared { accumulates: N::Api::SHOWS_ALL, ..declared });
@@ -233,7 +229,6 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     }
 
     /// Returns the same node, for which shrinking ends after so many events.
-    #[doc(hidden)]
     #[must_use]
     pub const fn shrunk_within(mut self, events: u64) -> Self {
         self.shrinking_events = events;
@@ -241,7 +236,6 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     }
 
     /// The same program, whose statuses get such a judge in each run.
-    #[doc(hidden)]
     #[must_use]
     pub const fn observed_by(mut self, observer: NewObserver) -> Self {
         self.observer = Some(observer);
@@ -249,7 +243,6 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     }
 
     /// The same program, with such a pulse in each run.
-    #[doc(hidden)]
     #[must_use]
     pub const fn with_pulse(mut self, pulse: NewPulse) -> Self {
         self.pulse = Some(pulse);
@@ -257,7 +250,6 @@ impl<N: OpaqueNode<Api: Workload>> Hosted<N> {
     }
 
     /// Returns the same node with runs that are isolated in this way, unless it is a value.
-    #[doc(hidden)]
     #[must_use]
     pub fn isolated(mut self, isolation: Isolation) -> Self {
         self.isolation = Some(isolation).filter(|_| !N::IS_VALUE);

@@ -31,7 +31,6 @@ pub fn advice_on_order(attempts: [&str; 2], place: &str) -> Option<String> {
 const ADVICE: &str = "HashMap iteration order differs between runs: use a BTreeMap";
 
 /// Whether the description of a difference has the advice of [`advice_on_order`].
-#[doc(hidden)]
 pub fn is_about_order(difference: &str) -> bool {
     difference.contains(ADVICE)
 }

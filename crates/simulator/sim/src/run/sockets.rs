@@ -19,10 +19,8 @@ use crate::run::cluster::{Act, Clocks, Cluster, Failure, Input, Operations, Sign
 use crate::run::slab::Slab;
 
 /// The beginnings of the notes by which a node dials and closes. The peer's name follows.
-#[doc(hidden)]
 pub const DIALS: &str = "opens a connection to ";
 /// See [`DIALS`].
-#[doc(hidden)]
 pub const CLOSES: &str = "closes its connection to ";
 
 /// A cluster whose nodes talk over connections.

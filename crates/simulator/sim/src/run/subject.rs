@@ -29,14 +29,12 @@ pub trait Subject: Send + Sync {
     }
 
     /// Adds to a drawn recipe what this program needs in it. A second call changes nothing.
-    #[doc(hidden)]
     fn adapt(&self, recipe: Recipe) -> Recipe {
         recipe
     }
 
     /// Tells the program how two runs of one recipe differ. Returns whether it can be judged
     /// anyway.
-    #[doc(hidden)]
     fn note_difference(&self, _difference: &str) -> bool {
         false
     }
@@ -48,7 +46,6 @@ pub trait Subject: Send + Sync {
 
     /// The likely source of this difference between two runs of one recipe, if the program has code
     /// that its author cannot change.
-    #[doc(hidden)]
     fn likely_source(&self, _difference: &str) -> Option<&'static str> {
         None
     }
@@ -77,13 +74,11 @@ pub trait Subject: Send + Sync {
     }
 
     /// What the author of the program says about it.
-    #[doc(hidden)]
     fn declared(&self) -> Option<&Declared> {
         None
     }
 
     /// What an exercise demands of the program beyond its workload.
-    #[doc(hidden)]
     fn duties(&self) -> &[Duty] {
         &[]
     }
@@ -113,7 +108,6 @@ pub trait Subject: Send + Sync {
     }
 
     /// The most events that all runs for shrinking one failure may have, if its handlers are slow.
-    #[doc(hidden)]
     fn shrinking_events(&self) -> u64 {
         u64::MAX
     }

@@ -161,7 +161,6 @@ pub fn run_measured(
 ///
 /// # Errors
 /// When the program cannot run the recipe, or the recipe is for another workload.
-#[doc(hidden)]
 pub fn run_observed(
     subject: &dyn Subject,
     recipe: &Recipe,
@@ -175,7 +174,6 @@ pub fn run_observed(
 ///
 /// # Errors
 /// When the program cannot run the recipe, or the recipe is for another workload.
-#[doc(hidden)]
 pub fn run_unjudged(
     subject: &dyn Subject,
     recipe: &Recipe,

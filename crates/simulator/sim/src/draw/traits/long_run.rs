@@ -11,7 +11,6 @@ use super::with_own_size;
 use crate::{Config, Recipe, Subject};
 
 /// The seed of the long fault-free run.
-#[doc(hidden)]
 pub const LONG_RUN_SEED: u64 = 1_000_000_000_000;
 
 /// How many times longer than usual the run is, unless that would exceed a limit below.
@@ -23,7 +22,6 @@ const DURATION_MAX: Duration = Duration::from_secs(600);
 
 /// Whether the program gets a long run. Graded exercises, programs in other languages and
 /// deployments do not.
-#[doc(hidden)]
 pub fn has_long_run(subject: &dyn Subject) -> bool {
     subject.declared().is_some() && subject.deployments().is_empty()
 }

@@ -14,7 +14,6 @@ use super::World;
 use crate::run::kinds::Kinds;
 
 /// What a run shows besides its verdict.
-#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub struct Observed {

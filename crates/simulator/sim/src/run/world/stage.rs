@@ -26,7 +26,6 @@ use crate::{Planned, Recipe, RecipeError};
 
 /// How a run on the stage differs from other runs.
 #[derive(Clone, Copy, Debug)]
-#[doc(hidden)]
 pub struct Staging<'a> {
     /// The moves, with different times.
     pub moves: &'a Moves,
@@ -46,7 +45,6 @@ pub struct Staging<'a> {
 
 /// A run on the stage.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Staged {
     /// The recipe with the moves.
     pub recipe: Recipe,
@@ -62,7 +60,6 @@ pub struct Staged {
 ///
 /// # Errors
 /// When the program cannot run the recipe, or does not understand a request.
-#[doc(hidden)]
 pub fn staged(
     subject: &dyn Subject,
     mut recipe: Recipe,

@@ -65,7 +65,6 @@ impl Timeline {
 
     /// In a mild cluster: the mean time from the beginning or the end of a fault until a write
     /// succeeds that was sent afterwards.
-    #[doc(hidden)]
     pub fn recovery_ns(&self) -> Option<u64> {
         let end = self.step_ns * STEPS;
         let times = self.changes.iter().map(|(at, until)| until.unwrap_or(end).saturating_sub(*at));
