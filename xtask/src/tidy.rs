@@ -43,7 +43,6 @@ const CHECKS: [Check; 25] = [
     ("dependencies have reasons", manifests::reasons),
     ("lock file", manifests::lock),
     ("no import circles", circles::circles),
-    ("old names are not used", circles::old_names),
     ("facts decide, not names", sources::facts),
     ("one program to install", manifests::programs),
     ("every test is run", tests_run::all_are_run),

@@ -310,8 +310,6 @@ mod tests {
             ("--test-count 3", Some(3)),
             ("--lockstep", Some(20)),
             ("--lockstep --runs 3", Some(3)),
-            ("--lockstep --clusters 3", Some(3)),
-            ("--lockstep --clusters 3 --runs 3", None),
             ("--runs 0", None),
         ] {
             assert_eq!(parse(flags), runs, "{flags}");
@@ -319,22 +317,17 @@ mod tests {
     }
 
     #[test]
-    fn former_names_of_options_mean_the_same() {
+    fn maelstroms_names_for_options_mean_the_same() {
         let read = |line: &str| format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap());
         for (command, old, new) in [
-            ("serve", "--cluster 5", "--nodes 5"),
-            ("chaos", "--cluster 5 --faults kill,cut", "--nodes 5 --faults crash,partition"),
+            ("chaos", "--faults kill,cut", "--faults crash,partition"),
             (
                 "test --bin x",
                 "--nemesis kill --nemesis-targets all",
                 "--faults crash --fault-targets all",
             ),
             ("test --bin x", "--concurrency 2n --key-count 3", "--clients 2n --keys 3"),
-            (
-                "test --bin x --lockstep",
-                "--worlds 3 --nemesis-interval 1",
-                "--clusters 3 --fault-interval 1",
-            ),
+            ("test --bin x --lockstep", "--nemesis-interval 1", "--fault-interval 1"),
         ] {
             assert_eq!(read(&format!("x {command} {old}")), read(&format!("x {command} {new}")));
         }

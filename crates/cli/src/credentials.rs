@@ -5,7 +5,7 @@ use std::os::unix::fs::DirBuilderExt as _;
 
 use anyhow::{Context as _, Result, ensure};
 use splitbrain_search::write_out;
-use splitbrain_serve::{Role, add_user, has_users, make_certificates_for};
+use splitbrain_serve::{Role, add_user, has_users, make_certificates};
 
 use crate::options::credentials::Credentials;
 
@@ -21,7 +21,7 @@ pub(crate) fn credentials(options: &Credentials) -> Result<u8> {
     made.with_context(|| folder.display().to_string())?;
     let mut text = String::new();
     if !peers.is_empty() {
-        for file in make_certificates_for(folder, peers, hosts)? {
+        for file in make_certificates(folder, peers, hosts)? {
             writeln!(text, "{}", file.display())?;
         }
     }

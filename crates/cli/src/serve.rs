@@ -96,7 +96,7 @@ fn serve_node(options: &Serve, library: &dyn NodeLibrary, interrupt: &Interrupt)
             let commands = first_request::miner_commands(options);
             splitbrain_serve::run_miners(&cluster, &commands, interrupt, &mut tell)?;
         } else {
-            splitbrain_serve::run_suggesting(&cluster, command.as_deref(), interrupt, &mut tell)?;
+            splitbrain_serve::run(&cluster, command.as_deref(), interrupt, &mut tell)?;
         }
         return Ok(0);
     };

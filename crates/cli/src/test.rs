@@ -16,7 +16,6 @@ use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::Sizes;
 use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity, quantity};
 use splitbrain_maelstrom::effect::Effect;
-use splitbrain_maelstrom::host::{Nemesis, Observed, test_with};
 use splitbrain_maelstrom::{Interrupt, Log, Refusals, Report, TestOptions, TestRun};
 use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Requests, Screen, Step};
 use splitbrain_search::{Keep, Session, runs, write_err, write_out};
@@ -84,13 +83,9 @@ fn in_real_time<W: Judge>(options: &Test) -> Result<(u8, TestRun<W>)> {
     let host = options.host(&folder);
     let interrupt = Interrupt::on_signals()?;
     let mut meter = Meter::new(session.progress, options.time_limit.as_secs());
-    let mut nemesis = Nemesis::default();
-    nemesis.targets.clone_from(&options.nemesis_targets);
-    // An exercise chooses the faults itself, and a solution may be out of their reach.
-    nemesis.may_miss = options.exercise.is_some();
-    let run = test_with::<W>(&host, &nemesis, &interrupt, &mut |report| meter.show(report));
+    let run = splitbrain_maelstrom::test::<W>(&host, &interrupt, &mut |report| meter.show(report));
     meter.clear();
-    let (mut run, mut observed) = match run {
+    let mut run = match run {
         Ok(run) => run,
         Err(error) => {
             runs::discard(&session.runs, &folder);
@@ -103,9 +98,9 @@ fn in_real_time<W: Judge>(options: &Test) -> Result<(u8, TestRun<W>)> {
     processes::account_rate(&mut own, counts, !options.nemesis.is_empty());
     if !run.interrupted && options.exercise.is_none() {
         own.settle(&mut run.verdict);
-        observed.account.add(&own);
+        run.account.add(&own);
     }
-    Ok((tell(options, &session, &folder, &run, &observed)?, run))
+    Ok((tell(options, &session, &folder, &run)?, run))
 }
 
 /// Keeps the run, prints its verdict, and returns the exit status.
@@ -114,7 +109,6 @@ fn tell<W: Judge>(
     session: &Session,
     folder: &Path,
     run: &TestRun<W>,
-    observed: &Observed,
 ) -> Result<u8> {
     let evidence = Evidence {
         trace: &run.trace,
@@ -124,7 +118,7 @@ fn tell<W: Judge>(
     };
     let symptom =
         run.verdict.findings.first().and_then(|it| Symptom::of(&run.history, &run.faults, it));
-    let json = as_json(options, folder, run, observed, symptom.as_ref());
+    let json = as_json(options, folder, run, symptom.as_ref());
     let json = format!("{json:#}\n");
     let mut history = Vec::new();
     splitbrain_checkers::write(&run.history, &mut history)?;
@@ -136,12 +130,12 @@ fn tell<W: Judge>(
         ..Keep::default()
     };
     runs::write(folder, &keep)?;
-    let mut notes = processes::effects(&observed.effects, options.nodes(), &run.verdict);
+    let mut notes = processes::effects(&run.effects, options.nodes(), &run.verdict);
     let logs = runs::short(folder).join("node-logs");
-    notes.extend(processes::traceback(&observed.tracebacks, &run.verdict.findings, Some(&logs)));
-    let mut screen = screen(options, session, folder, (run, observed), symptom.as_ref(), &notes);
+    notes.extend(processes::traceback(&run.tracebacks, &run.verdict.findings, Some(&logs)));
+    let mut screen = screen(options, session, folder, run, symptom.as_ref(), &notes);
     if run.verdict.validity() == Validity::Valid {
-        screen += &options.untried(&observed.effects);
+        screen += &options.untried(&run.effects);
     }
     if options.json {
         write_out(&json)?;
@@ -163,12 +157,11 @@ fn as_json<W: Judge>(
     options: &Test,
     folder: &Path,
     run: &TestRun<W>,
-    observed: &Observed,
     symptom: Option<&Symptom>,
 ) -> serde_json::Value {
     serde_json::json!({
         "symptom": symptom,
-        "account": observed.account,
+        "account": run.account,
         "verdict": run.verdict.validity(),
         "program": options.program_name(),
         "workload": W::NAME,
@@ -176,8 +169,8 @@ fn as_json<W: Judge>(
         "findings": run.verdict.findings,
         "undecided": run.verdict.undecided,
         "remarks": run.verdict.remarks,
-        "effects": observed.effects,
-        "tracebacks": observed.tracebacks,
+        "effects": run.effects,
+        "tracebacks": run.tracebacks,
         "stopped": run.stopped.as_ref().map(ToString::to_string),
         "interrupted": run.interrupted,
         "metrics": run.metrics,
@@ -189,7 +182,7 @@ fn screen<W: Judge>(
     options: &Test,
     session: &Session,
     folder: &Path,
-    (run, observed): (&TestRun<W>, &Observed),
+    run: &TestRun<W>,
     symptom: Option<&Symptom>,
     notes: &[String],
 ) -> String {
@@ -217,7 +210,7 @@ fn screen<W: Judge>(
     };
     let requests = Requests { sent: operations, succeeded: latencies.len() as u64, unsent: 0 };
     let Refusals { refused, unanswered, .. } = metrics.refusals;
-    let refusals = processes::refusals(operations, [refused, unanswered], &observed.account.errors);
+    let refusals = processes::refusals(operations, [refused, unanswered], &run.account.errors);
     Screen {
         program: &options.program_name(),
         verdict,
@@ -294,6 +287,9 @@ impl Test {
             topology: self.topology,
             nemesis: self.nemesis.clone(),
             nemesis_interval: self.nemesis_interval,
+            fault_targets: self.nemesis_targets.clone(),
+            // An exercise chooses the faults itself, and a solution may be out of their reach.
+            faults_may_miss: self.exercise.is_some(),
             availability: self.availability,
             consistency_models: self.consistency_models.clone(),
             seed: self.seed,

@@ -28,7 +28,7 @@ fn check(name: &str, recipe: &Recipe, run: &Run) -> Trace {
     let read = TraceFile::read(&short).expect("it is a trace file");
     assert_eq!((read.missing, &read.trace), (None, trace));
     let mut text = Vec::new();
-    trace.write_with(json!(read.about), &mut text).expect("a vector can be written");
+    trace.write(json!(read.about), &mut text).expect("a vector can be written");
     for (end, made) in [("sbt", short), ("jsonl", text)] {
         let file = Path::new("../viewer/tests/traces").join(format!("{name}.{end}"));
         if std::env::var_os("UPDATE").is_some() {

@@ -58,10 +58,6 @@ pub mod own;
 pub mod settings;
 pub mod task;
 
-mod compat;
-
-#[doc(hidden)]
-pub use compat::{replay, simulate, test};
 pub use course::encoded;
 pub use course::exercise::exercise;
 #[cfg(feature = "transactions")]
@@ -75,4 +71,5 @@ pub use splitbrain_core::{
 pub use splitbrain_explore as explore;
 pub use splitbrain_sim::Config;
 pub use test::explored::explore;
+pub use test::unshared::test;
 pub use test::{Test, judging, subject};

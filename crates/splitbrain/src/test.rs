@@ -4,6 +4,7 @@ pub(crate) mod compared;
 pub(crate) mod explored;
 mod observed;
 pub(crate) mod simulated;
+pub(crate) mod unshared;
 
 use std::any::{Any, type_name};
 use std::fmt;

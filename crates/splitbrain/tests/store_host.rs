@@ -7,7 +7,7 @@ use splitbrain::store::host::{Action, Host, Place};
 use splitbrain::store::{Request, Response, Store};
 use splitbrain::{Context, Node, NodeId, RequestId, Wal};
 use splitbrain_core::Rng;
-use splitbrain_sim::bytes::{decode, encode};
+use splitbrain_core::encoding::{decode, encode};
 
 /// For each request, it appends one entry with a sync, and one without.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -7,9 +7,9 @@ use libfuzzer_sys::fuzz_target;
 use splitbrain_core::Trace;
 
 fuzz_target!(|bytes: &[u8]| {
-    if let Ok(trace) = Trace::read(bytes) {
+    if let Ok((trace, about)) = Trace::read(bytes) {
         let mut written = Vec::new();
-        trace.write(&mut written).expect("a vector can be written");
-        assert_eq!(Trace::read(&written[..]).as_ref(), Ok(&trace));
+        trace.write(about, &mut written).expect("a vector can be written");
+        assert_eq!(Trace::read(&written[..]).map(|(read, _)| read), Ok(trace));
     }
 });

@@ -23,8 +23,6 @@ type Modules = BTreeMap<Path, String>;
 const WEB: &str = "crates/viewer/web/";
 /// The crates whose `lib.rs` declares each module after those that it imports.
 const ORDERED: [&str; 3] = ["crates/simulator/search", "crates/simulator/sim", "crates/splitbrain"];
-/// The module of a crate, or of one of its modules, with the released names that only forward.
-const COMPAT: &str = "compat";
 
 /// Finds modules that import each other in a circle, or against their order.
 pub(super) fn circles(tree: &Tree) -> Result<Vec<Complaint>> {
@@ -55,35 +53,6 @@ pub(super) fn circles(tree: &Tree) -> Result<Vec<Complaint>> {
     }
     for (place, ..) in unused {
         complain(place, "its exception in ratchet.rs is not needed any more".into());
-    }
-    Ok(complaints)
-}
-
-/// Finds product code that uses a name of a `compat.rs`.
-pub(super) fn old_names(tree: &Tree) -> Result<Vec<Complaint>> {
-    let crates = crates(tree)?;
-    let name =
-        |folder: &str| format!("splitbrain_{}", folder.rsplit('/').next().unwrap_or_default());
-    let mut complaints = Vec::new();
-    for (folder, modules) in &crates {
-        for (from, code) in modules.iter().filter(|(from, _)| from.iter().all(|it| it != COMPAT)) {
-            let others = crates.iter().flat_map(|(other, theirs)| {
-                let found = paths(code, &format!("{}::", name(other))).into_iter();
-                found.map(|path| resolved(theirs, &[], &path[1..]))
-            });
-            // The root of a crate exports these names.
-            let own = ["crate::", "super::"].into_iter().filter(|_| !from.is_empty());
-            let own = own.flat_map(|begin| paths(code, begin));
-            let mut used = own.map(|path| resolved(modules, from, &path)).chain(others);
-            if let Some(path) = used.find(|path| path.iter().any(|name| name == COMPAT)) {
-                let what = format!("{} is only kept for users", path.join("::"));
-                complaints.push(Complaint::new(
-                    &format!("{folder}/src/{}", from.join("/")),
-                    0,
-                    what,
-                ));
-            }
-        }
     }
     Ok(complaints)
 }
@@ -171,9 +140,6 @@ fn resolved(modules: &Modules, from: &[String], path: &[String]) -> Path {
 /// The path by which a module has this name from another one of its crate, if it does.
 fn imported(modules: &Modules, module: &[String], name: &str) -> Option<Path> {
     let code = modules.get(module)?;
-    if code.contains(&format!("pub mod {name} {{\n    pub use crate::{COMPAT}::*;")) {
-        return Some(vec!["crate".into(), COMPAT.into()]);
-    }
     let is_ours = |first: &String| {
         ["crate", "super"].contains(&&**first)
             || modules.contains_key(&[module, std::slice::from_ref(first)].concat())

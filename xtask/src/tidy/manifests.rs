@@ -172,7 +172,6 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "viewer",
         ],
     ),
-    ("subjects", &["algorithms", "builder", "core", "checkers", "runner", "sim"]),
     ("trials", &["core", "explore", "report", "search", "runner", "sim"]),
     ("site", &["builder", "viewer"]),
     ("xtask", &["appendices", "term", "process"]),

@@ -111,7 +111,7 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
         "that of the store",
     ),
     ("crates/splitbrain/src/test.rs", &["std::process"], "the main function of a user's program"),
-    ("crates/splitbrain/src/compat.rs", &["std::process"], "the same"),
+    ("crates/splitbrain/src/test/unshared.rs", &["std::process"], "the same"),
 ];
 
 /// Modules that import each other: their folder, their names, the reason.

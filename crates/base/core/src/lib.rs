@@ -66,7 +66,7 @@ pub use fault::{
 pub use history::{Described, End, History, Operation, Outcome, Stamp};
 pub use id::{NodeId, OperationId, ProcessId, RequestId};
 pub use lie::Remark;
-pub use lie::{LIES, Lie, Remarks, Said, deceive, deceive_with, forged, is_no_lie, withheld};
+pub use lie::{LIES, Lie, Remarks, Said, deceive, forged, is_no_lie, withheld};
 pub use node::{Node, Request, Response};
 pub use opaque::inner::Either;
 pub use random::{Key, Ratio, Rng};

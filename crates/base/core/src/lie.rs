@@ -110,17 +110,6 @@ impl Remarks {
 /// Rewrites a handler's effects as a Byzantine node would perform them, adding a note for each lie.
 /// `node` is the node's state after the handler, and `me` is its ID.
 pub fn deceive<N: Node>(
-    lie: Lie,
-    node: &N,
-    me: NodeId,
-    said: &mut Said<N>,
-    honest: Vec<Effect<N>>,
-) -> Vec<Effect<N>> {
-    deceive_with(Remarks::Full, lie, node, me, said, honest)
-}
-
-/// Like [`deceive`], but lets the caller choose how detailed the notes are.
-pub fn deceive_with<N: Node>(
     remarks: Remarks,
     lie: Lie,
     node: &N,
@@ -257,7 +246,9 @@ mod tests {
             at: std::panic::Location::caller(),
         };
         let (mut sent, mut remarks) = (Vec::new(), Vec::new());
-        for effect in deceive(lie, &Voter, NodeId(0), said, (0..3).map(send).collect()) {
+        for effect in
+            deceive(Remarks::Full, lie, &Voter, NodeId(0), said, (0..3).map(send).collect())
+        {
             match effect {
                 Effect::Send { to, message, .. } => sent.push((to.0, message.term, message.yes)),
                 Effect::Note(text) => remarks.push(text.into_owned()),

@@ -217,8 +217,8 @@ mod tests {
         let mut trace = Trace { events: vec![event; 2], ..Trace::default() };
         log.write_to(&mut trace);
         let mut file = Vec::new();
-        trace.write(&mut file).unwrap();
-        let trace = Trace::read(&file[..]).unwrap();
+        trace.write(serde_json::Value::Null, &mut file).unwrap();
+        let (trace, _) = Trace::read(&file[..]).unwrap();
         let change = |field, before, after| StateChange { event: EventId(1), field, before, after };
         let changes: Vec<_> = trace.state_changes().collect();
         assert_eq!(changes[..2], [change("term", "1", "2"), change("note", "a b", "c")]);

@@ -267,19 +267,11 @@ impl Trace {
         self.messages.get(id.index()).map_or(("?", ""), |text| (&text.label, &text.body))
     }
 
-    /// Writes the trace as JSON Lines: a header with the tables, then one event per line.
+    /// Writes the trace as JSON Lines: a header with `about` and the tables, then each event.
     ///
     /// # Errors
     /// Returns an error if writing to `out` fails.
-    pub fn write(&self, out: impl Write) -> std::io::Result<()> {
-        self.write_with(Value::Null, out)
-    }
-
-    /// Like [`write`](Self::write), but adds an `about` field to the header.
-    ///
-    /// # Errors
-    /// Returns an error if writing to `out` fails.
-    pub fn write_with(&self, about: Value, mut out: impl Write) -> std::io::Result<()> {
+    pub fn write(&self, about: Value, mut out: impl Write) -> std::io::Result<()> {
         let header = Header {
             format: FORMAT.into(),
             version: VERSION,
@@ -299,20 +291,12 @@ impl Trace {
         out.flush()
     }
 
-    /// Reads a trace written by [`write`](Self::write).
+    /// Reads what [`write`](Self::write) has written: the trace, and the header's `about` field,
+    /// which is null if it is missing.
     ///
     /// # Errors
     /// Returns an error with the line number and reason if the trace is unreadable or malformed.
-    pub fn read(from: impl BufRead) -> Result<Self, TraceError> {
-        Self::read_with(from).map(|(trace, _)| trace)
-    }
-
-    /// Like [`read`](Self::read), but also returns the header's `about` field, or null if it is
-    /// missing. See [`write_with`](Self::write_with).
-    ///
-    /// # Errors
-    /// Returns an error with the line number and reason if the trace is unreadable or malformed.
-    pub fn read_with(from: impl BufRead) -> Result<(Self, Value), TraceError> {
+    pub fn read(from: impl BufRead) -> Result<(Self, Value), TraceError> {
         let mut lines = from.lines().enumerate();
         let bad = |line: usize, why: String| TraceError { line: line + 1, why };
         let Some((_, first)) = lines.next() else {
@@ -398,8 +382,8 @@ mod tests {
             digest: u64::MAX,
         };
         let mut file = Vec::new();
-        trace.write(&mut file).unwrap();
-        assert_eq!(Trace::read(&file[..]), Ok(trace));
+        trace.write(Value::Null, &mut file).unwrap();
+        assert_eq!(Trace::read(&file[..]), Ok((trace, Value::Null)));
     }
 
     #[test]

@@ -24,7 +24,6 @@ pub mod topics;
 
 // How it is compiled, and where.
 mod cache;
-mod compat;
 mod library;
 mod lint;
 pub mod process;

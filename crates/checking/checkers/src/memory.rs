@@ -47,11 +47,9 @@ use crate::budget::Budget;
 use crate::cases::operation_id;
 
 pub use access::Access;
-pub use access::Names;
-pub use ladder::ladder_named;
+pub use access::{Names, Plain};
 pub use ladder::{Ladder, Rung, ladder};
 
-use access::Plain;
 use readings::Readings;
 use session::{Guarantee, guarantee};
 
@@ -174,21 +172,11 @@ impl Model {
     }
 }
 
-/// Judges a history by one model.
+/// Judges a history by one model. `names` has the words for its keys and values.
 ///
 /// The verdict is valid, invalid with the violation, or unknown with the reason: the budget, values
 /// that were written twice, or an empty history.
-pub fn judge(accesses: &[Access], model: Model, budget: Budget) -> Verdict {
-    judge_named(accesses, &Plain, model, budget)
-}
-
-/// Like [`judge`], for a history whose keys and values have names of their own.
-pub fn judge_named(
-    accesses: &[Access],
-    names: &dyn Names,
-    model: Model,
-    budget: Budget,
-) -> Verdict {
+pub fn judge(accesses: &[Access], names: &dyn Names, model: Model, budget: Budget) -> Verdict {
     let mut verdict = Verdict::default();
     if !accesses.iter().any(|access| access.end == End::Ok) {
         verdict.undecided.push("no operation completed".into());

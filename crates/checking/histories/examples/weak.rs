@@ -170,7 +170,12 @@ fn judge_models(shape: Shape) {
         // Use the best of a few runs, because other programs use the machine, too.
         let runs = (0..3).map(|_| {
             let start = Instant::now();
-            let verdict = memory::judge(&history, model, Budget::default());
+            let verdict = memory::judge(
+                &history,
+                &splitbrain_histories::memory::Plain,
+                model,
+                Budget::default(),
+            );
             (start.elapsed().as_micros(), verdict.validity())
         });
         let (micros, validity) = runs.min().unwrap();

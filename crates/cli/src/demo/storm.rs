@@ -70,7 +70,7 @@ fn page(text: &str, header: &Value) -> Result<String> {
     let chart: Chart = serde_json::from_value(header["load"]["chart"].clone())?;
     let summary = header["load"]["summary"].as_str().unwrap_or_default();
     let lines = |text: &str| wrapped(text, COLUMNS, 20).join("\n");
-    let chart = chart.text_within(Session::here(false).style, CHART_LINES);
+    let chart = chart.text(Session::here(false).style, CHART_LINES);
     Ok(format!("{}\n\n{chart}\n{}\n", lines(text), lines(&format!("{summary}."))))
 }
 

@@ -46,7 +46,7 @@ pub(crate) struct Chaos {
     #[arg(conflicts_with_all = ["faults", "rolling_restart", "power_cuts"])]
     pub(crate) operator: Option<Vec<Action>>,
     /// The number of servers [default: 3, or the exercise's setting]
-    #[arg(long = "nodes", alias = "cluster", value_name = "N")]
+    #[arg(long = "nodes", value_name = "N")]
     #[arg(value_parser = count(1..=9_u16))]
     pub(crate) cluster: Option<u16>,
     /// The server executable to run instead of 'splitbrain serve raft'. Unless you pass -w, it

@@ -21,7 +21,7 @@ pub(crate) struct Serve {
     #[arg(value_name = "NODE|EXERCISE")]
     pub(crate) node: Option<String>,
     /// The number of servers to start on this machine [default: 3]
-    #[arg(long = "nodes", alias = "cluster", value_name = "N")]
+    #[arg(long = "nodes", value_name = "N")]
     #[arg(value_parser = count(1..=9_u16))]
     pub(crate) cluster: Option<u16>,
     /// The port for n1; n2 uses the next port, and so on

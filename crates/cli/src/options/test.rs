@@ -48,7 +48,7 @@ pub(crate) struct Test {
     #[arg(short, long, alias = "node", value_delimiter = ',', value_name = "N|NAMES")]
     pub(crate) nodes: Vec<String>,
     /// Number of runs, with consecutive seeds [default: 1, or 20 with --simulate or --lockstep]
-    #[arg(long, value_name = "N", conflicts_with_all = ["test_count", "worlds", "exercise"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["test_count", "exercise"])]
     #[arg(value_parser = count(1..=u64::MAX))]
     pub(crate) runs: Option<u64>,
     /// Repeat a real-time test N times with consecutive seeds, stopping at the first failure
@@ -126,11 +126,6 @@ pub(crate) struct Test {
     /// Like --simulate, but faster and available on any platform. The program must support lockstep
     #[arg(long, group = "virtual_time")]
     pub(crate) lockstep: bool,
-    /// The same as --runs, but only with --simulate or --lockstep
-    #[arg(long = "clusters", alias = "worlds", hide = true)]
-    #[arg(default_value_t = 20, value_name = "N", requires = "virtual_time")]
-    #[arg(value_parser = count(0..=u64::MAX))]
-    pub(crate) worlds: u64,
     /// Print the verdict as JSON
     #[arg(long)]
     pub(crate) json: bool,
@@ -149,7 +144,7 @@ impl Test {
     }
 
     pub(crate) fn simulated_runs(&self) -> u64 {
-        self.runs.unwrap_or(self.worlds)
+        self.runs.unwrap_or(20)
     }
 }
 

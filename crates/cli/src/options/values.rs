@@ -15,7 +15,7 @@ mod typed {
     pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
     use splitbrain_runner::nearest;
     pub(crate) use splitbrain_serve::chaos::{Action, Order, Trouble, read_fault};
-    pub(crate) use splitbrain_serve::{Address, Role, named_peer as peer};
+    pub(crate) use splitbrain_serve::{Address, Role, peer};
 
     pub(crate) type Peer = (splitbrain_core::NodeId, Address);
 

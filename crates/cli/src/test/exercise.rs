@@ -52,7 +52,7 @@ impl Visit for InExercise<'_> {
             return graded(options, folder, on_machines::<W>(options, names)?);
         }
         let (program, args) = (&options.bin, &options.args);
-        match Lockstep::<W>::new(program, args, splitbrain::judging()) {
+        match Lockstep::<W>::new(program, args, splitbrain::judging(), Processes::default()) {
             Ok(program) => graded(options, folder, Program::Lockstep(program)),
             Err(HostError::Unsupported(_)) => {
                 match Simulated::<W>::new(program, args, splitbrain::judging(), names) {

@@ -96,8 +96,7 @@ impl Visit for InVirtualTime<'_> {
         let mut program: Program<W> = if options.simulate {
             on_machines(options, names)?
         } else {
-            let program =
-                Lockstep::named(&options.bin, &options.args, splitbrain::judging(), names);
+            let program = Lockstep::new(&options.bin, &options.args, splitbrain::judging(), names);
             Program::Lockstep(program.map_err(|error| anyhow!("{error}"))?)
         };
         let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
@@ -238,7 +237,7 @@ fn subject_with_notes(recipe: &Recipe, notes: Arc<Mutex<Notes>>) -> Result<Box<d
                 let subject = Simulated::new(program, &args, judging, processes)?;
                 return Ok(Box::new(subject.with_notes(self.1)));
             }
-            let subject = Lockstep::named(program, &args, judging, processes);
+            let subject = Lockstep::new(program, &args, judging, processes);
             Ok(Box::new(subject.map_err(|error| anyhow!("{error}"))?.as_in(self.0)))
         }
     }

@@ -28,6 +28,7 @@ mod nemesis;
 mod options;
 pub(crate) mod process;
 mod traceback;
+mod victims;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -44,13 +45,14 @@ use splitbrain_core::{
 
 pub use error::HostError;
 pub use metrics::{Latencies, Metrics, Outcomes, Refusals, Traffic};
-pub use nemesis::{Nemesis, Victims, schedule};
+pub use nemesis::schedule;
 pub use options::{Concurrency, Distribution, Log, TestOptions};
 pub use traceback::Traceback;
+pub use victims::Victims;
 
 use crate::Interrupt;
 use crate::effect::{self, Effect, IdlePartitions, PARTITION};
-use hub::{Hub, Parts};
+use hub::{Hub, Observed, Parts};
 
 /// A report about a running test.
 #[derive(Clone, Copy, Debug)]
@@ -138,12 +140,6 @@ pub struct TestRun<W: Workload> {
     pub stopped: Option<HostError>,
     /// Whether the user interrupted the test.
     pub interrupted: bool,
-}
-
-/// What the host has seen of a test, beside the [`TestRun`].
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct Observed {
     /// The effect of each kind of fault that was asked for.
     pub effects: Vec<Effect>,
     /// The first traceback of each node that wrote one, the earliest first.
@@ -164,23 +160,9 @@ pub fn test<W: Judge>(
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(Report<'_>),
 ) -> Result<TestRun<W>, HostError> {
-    test_with(options, &Nemesis::default(), interrupt, watch).map(|(run, _)| run)
-}
-
-/// Does the same as [`test()`] with these settings for the faults, and also returns their effects
-/// and the nodes' tracebacks.
-///
-/// # Errors
-/// When the test could not start.
-pub fn test_with<W: Judge>(
-    options: &TestOptions,
-    nemesis: &Nemesis,
-    interrupt: &Interrupt,
-    watch: &mut dyn FnMut(Report<'_>),
-) -> Result<(TestRun<W>, Observed), HostError> {
     check(options)?;
     let key = Key::new(options.seed).derive(FAULTS);
-    let faults = nemesis::schedule_for(options, &nemesis.targets, key)?;
+    let faults = schedule(options, key)?;
     watch(Report::Phase(Phase::Starting));
     let mut hub: Hub<'_, W> = Hub::new(options, faults, interrupt, watch)?;
     hub.handshake()?;
@@ -209,40 +191,36 @@ pub fn test_with<W: Judge>(
     }
     hub.complain_of_unended_lines();
     // Before the programs are stopped: some write a traceback when their input ends.
-    let mut observed = hub.observed();
+    let observed = hub.observed();
     let (is_unread, traffic) = (hub.clients.is_auditing(), hub.traffic);
-    let mut run = finish(hub, metrics);
+    let mut run = finish(hub, metrics, observed);
     if run.verdict.findings.is_empty() && !run.interrupted {
-        if !nemesis.may_miss {
-            weigh_misses::<W>(&mut observed, traffic);
-            account_options::<W>(options, traffic, &mut observed.account);
-            observed.account.settle(&mut run.verdict);
+        if !options.faults_may_miss {
+            weigh_misses(&mut run, traffic);
+            account_options::<W>(options, traffic, &mut run.account);
+            run.account.settle(&mut run.verdict);
             let why = "data loss could not be checked because no read completed after a majority of \
                  the nodes was killed";
             run.verdict.undecided.extend(is_unread.then(|| why.into()));
         }
         if run.verdict.undecided.is_empty() {
-            run.verdict.undecided.extend(evidence_gap(options, nemesis, &run.history));
+            run.verdict.undecided.extend(evidence_gap(options, &run.history));
         }
     }
-    Ok((run, observed))
+    Ok(run)
 }
 
 /// Says what is missing, if too few operations succeeded.
-fn evidence_gap<W: Judge>(
-    options: &TestOptions,
-    nemesis: &Nemesis,
-    history: &History<W>,
-) -> Option<String> {
+fn evidence_gap<W: Judge>(options: &TestOptions, history: &History<W>) -> Option<String> {
     let successes = Successes::of_history(history);
 
     // An exercise may ask for only some of its workload's operations.
-    let successes = if nemesis.may_miss { successes.supported() } else { successes };
+    let successes = if options.faults_may_miss { successes.supported() } else { successes };
     successes.gap_in_plan(1, options.planned_requests())
 }
 
 /// Adds the kinds of faults that never took effect to the account.
-fn weigh_misses<W: Judge>(Observed { effects, account, .. }: &mut Observed, traffic: Traffic) {
+fn weigh_misses<W: Judge>(TestRun { effects, account, .. }: &mut TestRun<W>, traffic: Traffic) {
     let mut unexplained = Vec::new();
     for effect in effects.iter().filter(|effect| effect.hit == 0) {
         let idle = IdlePartitions {
@@ -423,7 +401,7 @@ fn ask_all<W: Workload>(hub: &mut Hub<'_, W>) -> bool {
     !last.any(|operation| hub.clients.may_ask_again(operation))
 }
 
-fn finish<W: Judge>(mut hub: Hub<'_, W>, mut metrics: Metrics) -> TestRun<W> {
+fn finish<W: Judge>(mut hub: Hub<'_, W>, mut metrics: Metrics, observed: Observed) -> TestRun<W> {
     (hub.watch)(Report::Phase(Phase::Stopping));
     let interrupted = hub.was_interrupted();
     let stubborn = hub.stop();
@@ -467,7 +445,19 @@ fn finish<W: Judge>(mut hub: Hub<'_, W>, mut metrics: Metrics) -> TestRun<W> {
         verdict.remarks.push(("the trace has".into(), text));
     }
     let trace = journal.finish::<W>(&history, names.all());
-    TestRun { verdict, history, trace, metrics, faults, stopped, interrupted }
+    let Observed { effects, tracebacks, account } = observed;
+    TestRun {
+        verdict,
+        history,
+        trace,
+        metrics,
+        faults,
+        stopped,
+        interrupted,
+        effects,
+        tracebacks,
+        account,
+    }
 }
 
 /// The finding `AVAILABILITY-LOW`, if too few requests succeeded.

@@ -69,19 +69,11 @@ pub struct Lockstep<W: Workload> {
 }
 
 impl<W: Workload> Lockstep<W> {
-    /// Starts the program once, to check that it agrees to lockstep.
+    /// Starts the program once, to check that it agrees to lockstep. Its nodes get these `names`.
     ///
     /// # Errors
     /// When the program cannot be started, or does not agree.
-    pub fn new(program: &Path, args: &[OsString], judging: Judging<W>) -> Result<Self, HostError> {
-        Self::named(program, args, judging, splitbrain_sim::Processes::default())
-    }
-
-    /// The same with these names for the nodes.
-    ///
-    /// # Errors
-    /// When the program cannot be started, or does not agree.
-    pub fn named(
+    pub fn new(
         program: &Path,
         args: &[OsString],
         judging: Judging<W>,

@@ -17,7 +17,7 @@ use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::workload::unique_ids::UniqueIds;
 use splitbrain_core::{FaultKind, Validity, ms};
 use splitbrain_maelstrom::Lockstep;
-use splitbrain_sim::{Config, Detail, Judging, Recipe, Run, Subject, run, run_afresh};
+use splitbrain_sim::{Config, Detail, Judging, Processes, Recipe, Run, Subject, run, run_afresh};
 
 fn judging<W: Judge>() -> Judging<W> {
     let write = |history: &_| serde_json::to_string(history).unwrap_or_default();
@@ -25,7 +25,7 @@ fn judging<W: Judge>() -> Judging<W> {
 }
 
 fn lockstep<W: Judge>(program: &Path) -> Lockstep<W> {
-    Lockstep::new(program, &[], judging()).unwrap()
+    Lockstep::new(program, &[], judging(), Processes::default()).unwrap()
 }
 
 /// No crashes: these programs keep everything in memory.
@@ -84,13 +84,17 @@ fn services_and_crashes_work_in_lockstep() {
 #[test]
 fn a_program_that_does_not_agree_is_refused_at_once() {
     let program = script("realtime", "init\ncat > /dev/null");
-    let error = Lockstep::<Echo>::new(&program, &[], judging()).unwrap_err().to_string();
+    let error = Lockstep::<Echo>::new(&program, &[], judging(), Processes::default())
+        .unwrap_err()
+        .to_string();
     assert!(
         error.contains("only run in real time") && error.contains("view reference/lockstep"),
         "{error}"
     );
     let program = script("gone", "exit 4");
-    let error = Lockstep::<Echo>::new(&program, &[], judging()).unwrap_err().to_string();
+    let error = Lockstep::<Echo>::new(&program, &[], judging(), Processes::default())
+        .unwrap_err()
+        .to_string();
     assert!(error.contains("ended with status 4"), "{error}");
 }
 

@@ -17,7 +17,6 @@
 
 mod action;
 mod clients;
-mod compat;
 mod dialect;
 mod evidence;
 mod folders;
@@ -57,10 +56,6 @@ use splitbrain_maelstrom::host::Traceback;
 use splitbrain_term::Interrupt;
 
 pub use action::Action;
-#[doc(hidden)]
-pub use compat::{
-    Counted, HasError, Ordeal, Run, chaos, chaos_until_error, counted, operate, rolling_restart,
-};
 pub use logs::Log;
 pub use orders::Ordered;
 pub use plan::{Trouble, draw_faults, draw_power_cuts};

@@ -44,21 +44,12 @@ const TURN: Duration = Duration::from_millis(20);
 /// The longest line on standard input.
 const LINE_MAX: u64 = 100;
 
-/// Starts the servers, and waits until the end is requested or all servers have ended. `tell` shows
-/// a line to people.
+/// Starts the servers, suggests `command` for a first request, and waits until the end is requested
+/// or all servers have ended. `tell` shows a line to people.
 ///
 /// # Errors
 /// When a port is in use, or a server does not start.
 pub fn run(
-    cluster: &Cluster,
-    interrupt: &Interrupt,
-    tell: &mut dyn FnMut(&str) -> io::Result<()>,
-) -> io::Result<()> {
-    run_suggesting(cluster, None, interrupt, tell)
-}
-
-/// Does the same as [`run`], and suggests this command for a first request.
-pub fn run_suggesting(
     cluster: &Cluster,
     command: Option<&str>,
     interrupt: &Interrupt,

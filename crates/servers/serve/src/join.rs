@@ -5,7 +5,6 @@
 //!             certificate of the new server replaces one.
 
 use std::io;
-use std::net::SocketAddr;
 
 use splitbrain_core::NodeId;
 
@@ -14,15 +13,6 @@ use crate::net::Net;
 use crate::remote::{Remote, foreign};
 use crate::security::Tls;
 use crate::store::Invitation;
-
-/// How a new server joins a running cluster.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Join {
-    /// The address of any member.
-    pub at: SocketAddr,
-    /// The member that leaves in exchange.
-    pub replace: Option<NodeId>,
-}
 
 /// Asks a member to take the server `me` at the address `at`.
 pub(crate) fn ask(

@@ -48,13 +48,12 @@ pub use address::Address;
 pub use ask::ask;
 pub use backup::{Contents, Source, back_up, check_backup};
 pub use clocks::Clocks;
-pub use cluster::{Cluster, Protocol, run, run_miners, run_suggesting, until_input_ends};
-pub use join::Join;
-pub use members::{Members, Reach, named_peer, peer};
+pub use cluster::{Cluster, Protocol, run, run_miners, until_input_ends};
+pub use members::{Members, Reach, peer};
 pub use recording::{MAGIC, Replayed, replay};
 pub use relay::relay;
-pub use security::{Role, add_user, has_users, make_certificates, make_certificates_for};
-pub use server::{serve, serve_store, serve_with};
-pub use settings::{Begin, Origin, Protection, Settings, Setup, TestDisk};
+pub use security::{Role, add_user, has_users, make_certificates};
+pub use server::serve_store;
+pub use settings::{Begin, Protection, Settings, TestDisk};
 #[cfg(feature = "fuzzing")]
 pub use untrusted::read_untrusted;

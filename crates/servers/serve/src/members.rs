@@ -46,23 +46,6 @@ impl Members {
         Ok(Self { me, listen, addresses })
     }
 
-    /// The members for a server that has the addresses of its cluster in its data, or that joins a
-    /// running cluster. Without `listen`, it listens where it did before, or on any free port.
-    ///
-    /// # Errors
-    /// If an address must not be used.
-    pub fn without_peers(
-        me: NodeId,
-        listen: Option<SocketAddr>,
-        join: Option<SocketAddr>,
-        reach: Reach,
-    ) -> Result<Self, String> {
-        let any = SocketAddr::from((std::net::Ipv4Addr::LOCALHOST, 0));
-        let listen = listen.unwrap_or(any);
-        allowed(join.iter().chain([&listen]), reach)?;
-        Ok(Self { me, listen, addresses: Vec::new() })
-    }
-
     /// The number of servers.
     pub fn count(&self) -> u16 {
         u16::try_from(self.addresses.len()).unwrap_or(u16::MAX)
@@ -120,21 +103,11 @@ pub(crate) fn allowed<'a>(
     }
 }
 
-/// Reads one member of the option `--peers`: `n2=127.0.0.1:7002`.
+/// Reads one member of the option `--peers`: `n2=127.0.0.1:7002` or `n2=db2:7001`.
 ///
 /// # Errors
 /// If the text is something else.
-pub fn peer(text: &str) -> Result<(NodeId, SocketAddr), String> {
-    let (node, address) = named_peer(text)?;
-    let why = || format!("{address} is not an IP address with a port, such as 127.0.0.1:7002");
-    Ok((node, address.numeric().ok_or_else(why)?))
-}
-
-/// The same as [`peer`], but the address may have the name of a host: `n2=db2:7001`.
-///
-/// # Errors
-/// If the text is something else.
-pub fn named_peer(text: &str) -> Result<(NodeId, Address), String> {
+pub fn peer(text: &str) -> Result<(NodeId, Address), String> {
     let (node, address) = text.split_once('=').ok_or("expected n2=127.0.0.1:7002,...")?;
     match (address.parse()?, node.parse::<NodeId>()?) {
         (_, NodeId::N0) => Err("the first server must be named n1".into()),
@@ -146,6 +119,11 @@ pub fn named_peer(text: &str) -> Result<(NodeId, Address), String> {
 mod tests {
     use super::*;
 
+    fn numeric_peer(text: &str) -> Result<(NodeId, SocketAddr), String> {
+        let (node, address) = peer(text)?;
+        Ok((node, address.numeric().expect("the tests use IP addresses")))
+    }
+
     fn members(
         me: u16,
         listen: Option<&str>,
@@ -153,7 +131,7 @@ mod tests {
         reach: Reach,
     ) -> Result<Members, String> {
         let peers: Result<Vec<_>, _> =
-            peers.split(',').filter(|text| !text.is_empty()).map(peer).collect();
+            peers.split(',').filter(|text| !text.is_empty()).map(numeric_peer).collect();
         Members::new(NodeId(me), listen.map(|text| text.parse().unwrap()), &peers?, reach)
     }
 

@@ -352,7 +352,7 @@ mod tests {
     fn cluster(name: &str) -> PathBuf {
         let folder = std::env::temp_dir().join(format!("splitbrain-{}-{name}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
-        let servers = NodeId::all(3).map(|node| (node, (Ipv4Addr::LOCALHOST, 1).into()));
+        let servers = NodeId::all(3).map(|node| (node, "127.0.0.1:1".parse().unwrap()));
         make_certificates(&folder, &servers.collect::<Vec<_>>(), &[]).unwrap();
         add_user(&folder, "default", Role::Admin, None).unwrap();
         folder

@@ -25,8 +25,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use splitbrain_core::NodeId;
 
+pub use certificates::make_certificates;
 pub(crate) use certificates::{Tls, client_of, encrypted, is_of};
-pub use certificates::{make_certificates, make_certificates_for};
 pub(crate) use door::{Door, Login};
 pub use users::{Role, add_user, has_users};
 

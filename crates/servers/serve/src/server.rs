@@ -16,7 +16,7 @@ mod start;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -32,7 +32,7 @@ use crate::probes::Figures;
 use crate::recording::{Input, Recorder};
 use crate::security::Door;
 use crate::store::{Addresses, Hindrance, Message, State, Store, Timer};
-use crate::{Address, Clocks, Members, Origin, Settings, Setup, TestDisk};
+use crate::{Address, Clocks, Settings};
 use clients::Backup;
 
 /// The longest time without a look at the interrupt.
@@ -73,30 +73,11 @@ struct Server {
     met: (Addresses, usize),
 }
 
-/// Runs a server of the store, with its data in this folder, until it is interrupted.
-///
-/// # Errors
-/// When the address is in use, the data cannot be read, or a write fails. The server must then be
-/// started again, and reads what is on the disk.
-pub fn serve(members: &Members, folder: &Path, interrupt: &Interrupt) -> io::Result<()> {
-    let (origin, credentials, probes, record) = (Origin::Own, None, None, None);
-    let (clocks, disk) = (&Clocks::default(), TestDisk::No);
-    let setup = Setup { members, folder, origin, credentials, probes, record, clocks, disk };
-    serve_with(&setup, interrupt)
-}
-
-/// Runs a server with this setup, as [`serve_store`] does.
-///
-/// # Errors
-/// As [`serve_store`].
-pub fn serve_with(setup: &Setup<'_>, interrupt: &Interrupt) -> io::Result<()> {
-    serve_store(&setup.into(), interrupt)
-}
-
 /// Runs a server of the store until it is interrupted, or removed from its cluster.
 ///
 /// # Errors
-/// As [`serve`], and when the folder or an address does not fit the settings.
+/// When the folder or an address does not fit the settings, the address is in use, the data cannot
+/// be read, or a write fails. The server must then be started again, and reads what is on the disk.
 pub fn serve_store(settings: &Settings, interrupt: &Interrupt) -> io::Result<()> {
     Server::start(settings)?.run(interrupt).map_err(start::within(&settings.folder))
 }

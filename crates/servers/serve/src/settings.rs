@@ -1,11 +1,10 @@
 //! The settings of one server of the store.
 
-use std::net::{IpAddr, SocketAddr};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use splitbrain_core::NodeId;
 
-use crate::{Address, Clocks, Join, Members};
+use crate::{Address, Clocks};
 
 /// The settings of a server, for [`serve_store`](crate::serve_store).
 #[derive(Clone, Debug)]
@@ -32,8 +31,6 @@ pub struct Settings {
     pub clocks: Clocks,
     /// Whether its disk fails on request.
     pub disk: TestDisk,
-    /// The IP address for probes, if it is not that on which the server listens.
-    pub(crate) probes_ip: Option<IpAddr>,
 }
 
 /// Where a server gets its data from.
@@ -74,39 +71,6 @@ pub enum TestDisk {
     Yes,
 }
 
-/// Some of the [`Settings`], for [`serve_with`](crate::serve_with).
-#[derive(Clone, Copy, Debug)]
-pub struct Setup<'a> {
-    /// The server and its peers.
-    pub members: &'a Members,
-    /// The folder for its data.
-    pub folder: &'a Path,
-    /// Where it gets its data and its peers from.
-    pub origin: Origin,
-    /// The folder with its certificate and its users. Without, it trusts everybody, unless it had
-    /// credentials at its last start.
-    pub credentials: Option<&'a Path>,
-    /// The address for `/livez`, `/readyz` and `/metrics`.
-    pub probes: Option<SocketAddr>,
-    /// The folder for recordings of its node.
-    pub record: Option<&'a Path>,
-    /// Its clocks.
-    pub clocks: &'a Clocks,
-    /// Whether its disk fails on request.
-    pub disk: TestDisk,
-}
-
-/// Where a server gets its data and its peers from.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Origin {
-    /// From its folder. If that is empty, its members begin a new cluster.
-    Own,
-    /// From a running cluster, if its folder is empty.
-    Join(Join),
-    /// From its folder, but it forgets its peers: the majority of them is lost.
-    Alone,
-}
-
 impl Settings {
     /// The settings for a restart of the server `me`.
     pub fn new(me: NodeId, folder: impl Into<PathBuf>) -> Self {
@@ -121,38 +85,6 @@ impl Settings {
             record: None,
             clocks: Clocks::default(),
             disk: TestDisk::No,
-            probes_ip: None,
-        }
-    }
-}
-
-impl From<&Setup<'_>> for Settings {
-    fn from(setup: &Setup<'_>) -> Self {
-        let Setup { members, folder, origin, credentials, probes, record, clocks, disk } = *setup;
-        let (begin, member) = match origin {
-            Origin::Own => (Begin::Own, None),
-            Origin::Join(Join { at, replace }) => (Begin::Join(at.into(), replace), Some(at)),
-            Origin::Alone => (Begin::Alone, None),
-        };
-        // `Members` has such addresses only if its caller has allowed them.
-        let mut named = members.addresses.iter().chain([&members.listen]).chain(&member);
-        let protection = match credentials {
-            Some(folder) => Protection::Credentials(folder.into()),
-            None if named.any(|address| !address.ip().is_loopback()) => Protection::Insecure,
-            None => Protection::Remembered,
-        };
-        Self {
-            me: members.me,
-            folder: folder.into(),
-            listen: Some(members.listen.into()),
-            peers: members.by_name().into_iter().collect(),
-            begin,
-            protection,
-            probes: probes.map(|address| address.port()),
-            record: record.map(PathBuf::from),
-            clocks: clocks.clone(),
-            disk,
-            probes_ip: probes.map(|address| address.ip()),
         }
     }
 }

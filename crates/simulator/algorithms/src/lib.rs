@@ -102,7 +102,3 @@ pub mod proof_of_stake;
 pub mod proof_of_work;
 #[cfg(feature = "all")]
 pub mod signature;
-
-mod catalog;
-
-pub use catalog::{CATALOG, Entry, Kind, promises};

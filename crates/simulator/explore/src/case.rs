@@ -103,26 +103,10 @@ struct NamedModel<N: Node> {
     ask: Ask<N>,
 }
 
-/// Creates a named case from the model that `build` returns. `read` parses a simulated run's
+/// Creates a named case from the model that `build` returns. `start` creates its nodes, because an
+/// [`Erased`](splitbrain_core::Erased) node cannot start itself. `read` parses a simulated run's
 /// history, and `ask` parses a request in a scenario.
 pub fn case<N>(
-    name: &'static str,
-    workload: &'static str,
-    build: impl Fn() -> Model<N> + Send + Sync + 'static,
-    read: fn(&str) -> Result<History<N::Api>, String>,
-    ask: fn(&str) -> Result<Request<N>, String>,
-) -> Box<dyn Case>
-where
-    N: Shareable,
-    Request<N>: Send + Sync,
-    Response<N>: Send + Sync,
-{
-    case_started_by(name, workload, N::start, build, read, ask)
-}
-
-/// Like [`case`], but creates nodes with `start`, because an [`Erased`](splitbrain_core::Erased)
-/// node cannot start itself.
-pub fn case_started_by<N>(
     name: &'static str,
     workload: &'static str,
     start: Start<N>,

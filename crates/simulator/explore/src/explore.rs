@@ -67,7 +67,7 @@ impl System {
         if let Some(failure) = self.start_failure(plan.strategy) {
             return Ok(failure);
         }
-        let sleep_sets = plan.reductions.sleep_sets;
+        let sleep_sets = plan.sleep_sets;
         let search = Search { system: self, sleep_sets, limits: plan.limits, control };
         let mut stages = Stages::new(self);
         let mut last = None;

@@ -22,7 +22,6 @@ mod bounds;
 mod error;
 mod model;
 mod plan;
-mod symmetry;
 
 // States as rows of numbers, and the nodes behind them.
 mod state;
@@ -48,16 +47,14 @@ mod simulated_run;
 
 pub use around::around;
 pub use bounds::{Asking, Bounds, Budget, Clocks, Cuts, Fairness, Order, Timers};
-pub use case::{Case, case, case_started_by};
+pub use case::{Case, case};
 pub use describe::Counterexample;
 pub use error::ExploreError;
 pub use explore::explore;
 pub use explored::{Explored, Followed};
 pub use model::{CLIENTS_MAX, Model, NODES_MAX, OPERATIONS_MAX, Property, Says, Shareable, View};
-pub use plan::{Control, Limits, Plan, Progress, Reductions, Stopped, Strategy};
+pub use plan::{Control, Limits, Plan, Progress, Stopped, Strategy};
 pub use play::stage::{Opening, Staged};
 pub use play::{Played, ScenarioPart};
 pub use replay::{Replay, replay};
 pub use scenario::{Scenario, ScenarioError};
-#[doc(hidden)]
-pub use symmetry::{ALIKE_MAX, Renamer, Renaming, Symmetry}; // without effect

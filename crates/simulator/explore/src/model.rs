@@ -8,7 +8,6 @@ use splitbrain_core::{Described, Disk, History, Node, NodeId, Request, Verdict};
 
 use crate::bounds::Bounds;
 use crate::error::ExploreError;
-use crate::symmetry::Symmetry;
 
 /// A system to model check: a cluster of `N` nodes, its clients, and the properties that must hold
 /// in every run.
@@ -34,8 +33,6 @@ pub struct Model<N: Node> {
     pub sketch: Option<fn(&N) -> String>,
     /// Additional safety, liveness and reachability properties.
     pub properties: Vec<Property<N>>,
-    /// This has no effect.
-    pub symmetry: Option<Symmetry<N>>,
 }
 
 /// The maximum number of nodes. Link sets are 64-bit masks, which have room for eight nodes.
@@ -64,7 +61,6 @@ impl<N: Node> Model<N> {
             write: None,
             sketch: None,
             properties: Vec::new(),
-            symmetry: None,
         }
     }
 }

@@ -28,16 +28,6 @@ pub enum Strategy {
     },
 }
 
-/// Optimizations that reduce a search's work without changing its verdict or the length of its
-/// counterexample.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub struct Reductions {
-    /// This has no effect.
-    pub symmetry: bool,
-    /// Tries only one order of two independent steps [godefroid1996 §5].
-    pub sleep_sets: bool,
-}
-
 /// How to search a model.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Plan {
@@ -47,8 +37,9 @@ pub struct Plan {
     /// name of a [reachability](crate::Says::Reachable) property or a substring of a node's `Debug`
     /// output, such as `role: Leader`.
     pub reach: Vec<String>,
-    /// The optimizations to use.
-    pub reductions: Reductions,
+    /// Whether to try only one order of two independent steps [godefroid1996 §5]. This changes
+    /// neither the verdict nor the length of a counterexample.
+    pub sleep_sets: bool,
     /// The resource limits.
     pub limits: Limits,
 }
@@ -58,7 +49,7 @@ impl Plan {
     pub const STANDARD: Self = Self {
         strategy: Strategy::BreadthFirst,
         reach: Vec::new(),
-        reductions: Reductions { symmetry: false, sleep_sets: false },
+        sleep_sets: false,
         limits: Limits::STANDARD,
     };
 }

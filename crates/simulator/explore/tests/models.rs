@@ -15,8 +15,7 @@ use splitbrain_algorithms::two_phase_commit::TwoPhaseCommit;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
 use splitbrain_core::{Data, Node, NodeId, ms};
 use splitbrain_explore::{
-    Bounds, Budget, Clocks, Model, Order, Plan, Property, Reductions, Shareable, Symmetry, Timers,
-    View,
+    Bounds, Budget, Clocks, Model, Order, Plan, Property, Shareable, Timers, View,
 };
 
 const fn write(node: u16, value: u64) -> (NodeId, Request) {
@@ -105,18 +104,4 @@ fn a_small_raft_has_as_many_states() {
     assert_eq!(agree::<RaftKv>(1, &[&[write(1, 1)]], &ordered), (549, Some(9)));
     // Two nodes hold an election.
     assert_eq!(agree::<RaftKv>(2, &[&[write(1, 1)]], &bounds(Budget(6))), (5_153, None));
-}
-
-/// Programs may still declare interchangeable nodes.
-#[test]
-fn a_symmetry_changes_no_result() {
-    let model = |symmetry| Model::<TwoPhaseCommit> {
-        clients: vec![vec![write(1, 1)]],
-        symmetry,
-        ..Model::new(3)
-    };
-    let alike = Symmetry::of([NodeId(1), NodeId(2)]);
-    let reductions = Reductions { symmetry: true, sleep_sets: false };
-    let plan = Plan { reductions, ..Plan::STANDARD };
-    assert_eq!(model(Some(alike)).run_as(plan).unwrap(), model(None).run().unwrap());
 }

@@ -59,7 +59,7 @@ impl Node for Broken {
 fn a_scenario_reports_a_node_that_cannot_start() {
     let read = |_: &str| Err("there is no history".to_owned());
     let request = |text: &str| Ok(Request::Echo { echo: text.into() });
-    let broken = case("broken", "echo", || Model::<Broken>::new(1), read, request);
+    let broken = case("broken", "echo", Broken::start, || Model::<Broken>::new(1), read, request);
     let scenario = Scenario::parse("A start\n\nnode: broken\nnodes: 1\n\n  settle").unwrap();
     let played = broken.play(&scenario).unwrap();
     assert_eq!(played.findings[0].id, "NODE-PANIC", "{:?}", played.findings);

@@ -182,7 +182,7 @@ fn read_text(text: &str) -> Result<TraceFile> {
         !head.contains("\"splitbrain-recipe\""),
         "this file is a recipe; run it with 'splitbrain replay'"
     );
-    let (trace, about) = Trace::read_with(text.as_bytes())?;
+    let (trace, about) = Trace::read(text.as_bytes())?;
     // A trace file of an earlier version contains no information about the run.
     let about = if about.is_null() { About::default() } else { About::deserialize(about)? };
     Ok(TraceFile { about: about.of(&trace), trace, missing: None })

@@ -73,7 +73,7 @@ impl RunFormat {
         let mut out = Vec::new();
         match self {
             Self::TraceFile => trace_file::write(&run.about, &run.trace, &mut out)?,
-            Self::Events => run.trace.write_with(json!(run.about), &mut out)?,
+            Self::Events => run.trace.write(json!(run.about), &mut out)?,
             Self::Shiviz => shiviz::write(&run.trace, &mut out)?,
             Self::Perfetto => perfetto::write(&run.trace, &mut out)?,
             Self::Svg => out = run.picture(Caption::With).into(),

@@ -214,8 +214,7 @@ impl Clusters {
 
     /// The campaign for these options. `usual` contains the settings that apply
     /// where the user has chosen nothing.
-    #[expect(clippy::needless_pass_by_value, reason = "released programs pass it so")]
-    pub fn plan(&self, usual: Config) -> Plan {
+    pub fn plan(&self, usual: &Config) -> Plan {
         let mut config = usual.clone();
         let is_any_size = config.nodes == Config::ANY_SIZE;
         if is_any_size && (self.nodes.is_some() || self.clients.is_some()) {

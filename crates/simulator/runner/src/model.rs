@@ -7,9 +7,7 @@ use serde_json::Value;
 use splitbrain_checkers::Judge;
 use splitbrain_core::workload::{Draw, Topology, Workload, read_request};
 use splitbrain_core::{Described, History, Key, Node, NodeId, Request, Start, Verdict, ms};
-use splitbrain_explore::{
-    Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers, case_started_by,
-};
+use splitbrain_explore::{Bounds, Budget, Case, Clocks, Model, Order, Shareable, Timers};
 use splitbrain_search::grade::{Ask, Runs};
 use splitbrain_search::judging;
 
@@ -116,7 +114,7 @@ pub(crate) fn case<N: Shareable + Node<Api: Judge>>(
     let read =
         |text: &str| splitbrain_checkers::read(text.as_bytes()).map_err(|why| why.to_string());
     let ask: fn(&str) -> Result<Request<N>, String> = read_request::<N::Api>;
-    Ok(case_started_by(String::from(name).leak(), N::Api::NAME, start, model, read, ask))
+    Ok(splitbrain_explore::case(String::from(name).leak(), N::Api::NAME, start, model, read, ask))
 }
 
 impl SmallCluster {

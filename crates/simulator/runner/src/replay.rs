@@ -28,12 +28,6 @@ pub const USAGE: Usage = Usage {
         JSON,
         Opt::value("out", "DIR", "Write the run's files to this directory and print nothing")
             .excluding(&["shrink", "events", "json"]),
-        // The programs of 0.1.0 take these options of `sim` with every command.
-        Opt::value("seeds", "FIRST..END", ""),
-        Opt::value("seed", "SEED", ""),
-        Opt::value("nodes", "N", ""),
-        Opt::flag("swarm", ""),
-        Opt::flag("calm", ""),
     ]],
 };
 

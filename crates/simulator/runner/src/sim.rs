@@ -42,8 +42,6 @@ pub const USAGE: Usage = Usage {
             JSON,
             // `splitbrain demo` names all settings of its clusters, which have no health check.
             Opt::value("config", "JSON", ""),
-            // The programs of 0.1.0 take this option of `replay` with every command.
-            Opt::value("events", "N", ""),
             // The program `splitbrain`, which compares a planted bug with its node if it passes.
             Opt::value("compare-with", "PROGRAM", ""),
         ],

@@ -16,14 +16,6 @@ mod terminal;
 
 pub mod grade;
 
-mod compat;
-
-/// The released names of what grades an exercise.
-#[doc(hidden)]
-pub mod exercise {
-    pub use crate::compat::*;
-}
-
 pub use account::{Asked, Effects, Need};
 pub use campaign::{
     Budget, Control, Failure, Plan, Progress, Report, campaign, campaign_measured,

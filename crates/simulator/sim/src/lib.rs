@@ -61,4 +61,3 @@ pub use run::world::{
 };
 pub use run::world::{DEGRADED, GROWS, Observed, run_observed};
 pub use shrink::{Effort, Shrunk, shrink, shrink_until, without_node};
-pub use splitbrain_core::encoding as bytes;

@@ -90,7 +90,9 @@ pub(crate) fn repeat(subject: &dyn Subject, plan: &Plan) -> io::Result<Repeated>
     if let Some(seed) = asked.strip_prefix(&format!("{call} ")) {
         let mut result = MARK.as_bytes().to_vec();
         match seed.parse() {
-            Ok(seed) => trace(once(seed, Detail::Full)?).write(&mut result)?,
+            Ok(seed) => {
+                trace(once(seed, Detail::Full)?).write(serde_json::Value::Null, &mut result)?
+            }
             // In the same order, a static that counts would have the same values in both processes.
             Err(_) => result.extend(digests(&mut plan.seeds.clone().rev())?.join("\n").bytes()),
         }
@@ -107,6 +109,7 @@ pub(crate) fn repeat(subject: &dyn Subject, plan: &Plan) -> io::Result<Repeated>
     let explained = |&seed: &u64| {
         let there = || {
             Trace::read(result(start(&format!("{call} {seed}"))?)?.as_bytes())
+                .map(|(trace, _)| trace)
                 .map_err(io::Error::other)
         };
         explain(&|| once(seed, Detail::Full).map(trace), &there).map(|(how, why)| (seed, how, why))

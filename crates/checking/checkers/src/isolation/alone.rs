@@ -53,7 +53,7 @@ pub(super) fn judge<I: Explain>(
         );
         return Verdict { undecided: vec![why], ..Verdict::NOTHING };
     };
-    memory::judge_named(&accesses, history, weaker, options.budget)
+    memory::judge(&accesses, history, weaker, options.budget)
 }
 
 /// In accesses, keys and values have the numbers that the history has given them.

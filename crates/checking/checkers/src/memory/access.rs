@@ -54,7 +54,7 @@ pub trait Names {
 }
 
 /// The names of a `lin-kv` history, whose keys and values are numbers.
-pub(super) struct Plain;
+pub struct Plain;
 
 impl Names for Plain {}
 

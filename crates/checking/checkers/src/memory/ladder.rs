@@ -13,8 +13,8 @@ use std::fmt;
 
 use splitbrain_core::{Validity, Verdict};
 
-use super::access::{Names, Plain};
-use super::{Access, Model, judge_named};
+use super::access::Names;
+use super::{Access, Model, judge};
 use crate::budget::Budget;
 
 /// A model, and the verdict about it.
@@ -54,15 +54,11 @@ pub struct Ladder {
 ///     end: End::Ok,
 ///     last: false,
 /// };
-/// let ladder = ladder(&[access(0, Write(1), 0), access(1, Read(None), 2)], Budget::default());
+/// let history = [access(0, Write(1), 0), access(1, Read(None), 2)];
+/// let ladder = ladder(&history, &splitbrain_checkers::memory::Plain, Budget::default());
 /// assert_eq!(ladder.strongest(), [Model::Sequential]);
 /// ```
-pub fn ladder(accesses: &[Access], budget: Budget) -> Ladder {
-    ladder_named(accesses, &Plain, budget)
-}
-
-/// Like [`ladder`], for a history whose keys and values have names of their own.
-pub fn ladder_named(accesses: &[Access], names: &dyn Names, budget: Budget) -> Ladder {
+pub fn ladder(accesses: &[Access], names: &dyn Names, budget: Budget) -> Ladder {
     let mut verdicts: Vec<Option<(Verdict, Option<Model>)>> = vec![None; Model::ALL.len()];
     let place = |model: Model| Model::ALL.iter().position(|other| *other == model).unwrap_or(0);
     // The strongest model comes first: if it holds, the others need no judgement. The others follow
@@ -74,7 +70,7 @@ pub fn ladder_named(accesses: &[Access], names: &dyn Names, budget: Budget) -> L
         if verdicts[place(model)].is_some() {
             continue;
         }
-        let verdict = judge_named(accesses, names, model, budget);
+        let verdict = judge(accesses, names, model, budget);
         let validity = verdict.validity();
         for (other, of) in Model::ALL.iter().zip(&mut verdicts) {
             let follows = match validity {

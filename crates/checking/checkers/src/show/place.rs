@@ -21,21 +21,10 @@ impl Area {
             && self.y < other.y + other.height
             && other.y < self.y + self.height
     }
-
-    /// Whether the segment enters the box. Checks sixteen steps along the segment.
-    pub fn is_crossed(self, ((x0, y0), (x1, y1)): Segment) -> bool {
-        (0..=16).any(|step| {
-            let (x, y) = (x0 + (x1 - x0) * step / 16, y0 + (y1 - y0) * step / 16);
-            (self.x..self.x + self.width).contains(&x)
-                && (self.y..self.y + self.height).contains(&y)
-        })
-    }
 }
 
 /// The position of a pixel: from the left, and from the top.
 pub type Point = (i64, i64);
-/// A line from one pixel to another.
-pub type Segment = (Point, Point);
 
 /// Returns possible positions for a text near a point on a lane: above it, then below.
 pub fn around(x: i64, y: i64, width: i64) -> [Point; 4] {

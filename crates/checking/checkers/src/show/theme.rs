@@ -87,9 +87,6 @@ const fn named(name: &'static str, at: usize) -> Colour {
     (name, PALETTE[at].1, PALETTE[at].2)
 }
 
-/// The number of background tints for roles.
-pub const BANDS: usize = 4;
-
 /// Returns [`THEME`] as custom properties of CSS, for light and dark pages.
 pub fn css() -> String {
     rules(&THEME) + "\n"
@@ -163,16 +160,4 @@ font-variant-numeric:tabular-nums}
 .sb .edge{stroke:var(--muted)}
 .sb .hatch{stroke:var(--rule);stroke-width:2}
 .sb .hatch-bad{stroke:var(--bad);stroke-width:1.5;opacity:.6}
-";
-
-/// The hatch patterns of [`STYLE`].
-pub const DEFS: &str = "\
-<defs>
-<pattern id=\"sb-hatch\" width=\"6\" height=\"6\" patternUnits=\"userSpaceOnUse\" \
-patternTransform=\"rotate(45)\"><rect class=\"page\" width=\"6\" height=\"6\"/>\
-<line class=\"hatch\" x1=\"0\" y1=\"0\" x2=\"0\" y2=\"6\"/></pattern>
-<pattern id=\"sb-down\" width=\"6\" height=\"6\" patternUnits=\"userSpaceOnUse\" \
-patternTransform=\"rotate(45)\"><rect class=\"page\" width=\"6\" height=\"6\"/>\
-<line class=\"hatch-bad\" x1=\"0\" y1=\"0\" x2=\"0\" y2=\"6\"/></pattern>
-</defs>
 ";

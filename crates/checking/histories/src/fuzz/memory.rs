@@ -73,7 +73,7 @@ fn judged(rng: &mut Rng, model: memory::Model) -> Result<Validity, String> {
         keys: 1 + below(rng, 2),
     });
     let expected = without_bugs(|| validity(&history, model));
-    let said = judge(&history, model, Budget::default()).validity();
+    let said = judge(&history, &crate::memory::Plain, model, Budget::default()).validity();
     // Only these models can be decided if several operations wrote the same value.
     let always_decided = matches!(model, memory::Model::Linearizable | memory::Model::Sequential);
     let given_up = said == Validity::Unknown && !always_decided && repeats(&history);
@@ -89,8 +89,9 @@ fn judged(rng: &mut Rng, model: memory::Model) -> Result<Validity, String> {
 fn implied(rng: &mut Rng) -> Result<Validity, String> {
     let shape = |rng: &mut Rng| Shape { sessions: 2 + below(rng, 4), operations: 30, keys: 3 };
     let history = answered(rng, shape);
-    let all = memory::Model::ALL
-        .map(|model| (model, judge(&history, model, Budget::default()).validity()));
+    let all = memory::Model::ALL.map(|model| {
+        (model, judge(&history, &crate::memory::Plain, model, Budget::default()).validity())
+    });
     for (model, of) in &all {
         for (weaker, of_weaker) in &all {
             let valid = *of == Validity::Valid && *of_weaker == Validity::Invalid;
@@ -101,7 +102,9 @@ fn implied(rng: &mut Rng) -> Result<Validity, String> {
             }
         }
     }
-    for (rung, (model, of)) in ladder(&history, Budget::default()).rungs.iter().zip(&all) {
+    for (rung, (model, of)) in
+        ladder(&history, &crate::memory::Plain, Budget::default()).rungs.iter().zip(&all)
+    {
         // On the ladder, a verdict may follow from another model although the model by itself is
         // undecided.
         let said = rung.verdict.validity();

@@ -5,7 +5,7 @@ use splitbrain_core::{End, Validity, Verdict, remark};
 use super::Question;
 use super::linearizable::{OfRegisters, Registers, register, register_call};
 use super::names::{Call, Names};
-use crate::memory::{Access, Model, judge_named, ladder_named};
+use crate::memory::{Access, Model, judge, ladder};
 use crate::record::independent;
 use crate::spec::RegisterCall;
 use crate::{FileError, Value};
@@ -22,7 +22,7 @@ pub(super) fn memory(question: &Question<'_>) -> Result<Verdict, FileError> {
     }
     let mut verdict = Verdict::default();
     for model in models {
-        let of_model = judge_named(&accesses, &names, model, question.budget);
+        let of_model = judge(&accesses, &names, model, question.budget);
         let validity = of_model.validity();
         for finding in of_model.findings {
             if !verdict.findings.contains(&finding) {
@@ -48,7 +48,7 @@ pub(super) fn rungs(question: &Question<'_>) -> Result<Verdict, FileError> {
     if let Some(why) = undecided {
         return Ok(Verdict { undecided: vec![why], ..Verdict::NOTHING });
     }
-    let ladder = ladder_named(&accesses, &names, question.budget);
+    let ladder = ladder(&accesses, &names, question.budget);
     let mut verdict = Verdict::default();
     for rung in ladder.first_broken() {
         for finding in &rung.verdict.findings {

@@ -27,8 +27,9 @@ fn judges_give_up_within_their_budget() {
         for _ in 0..200 {
             let history = history(&mut rng, shape);
             for model in Model::ALL {
-                let exact = judge(&history, model, Budget::default()).validity();
-                let poor = judge(&history, model, budget).validity();
+                let exact =
+                    judge(&history, &crate::memory::Plain, model, Budget::default()).validity();
+                let poor = judge(&history, &crate::memory::Plain, model, budget).validity();
                 assert!(poor == exact || poor == Validity::Unknown, "{model:?}: {history:?}");
                 unknown += u32::from(poor == Validity::Unknown);
             }
@@ -43,7 +44,7 @@ fn a_ladder_is_drawn() {
         "c1 n1 |-w1-|   |-y/w1-|
          c2 n2                   |-y/r1-| |-rnil-|",
     );
-    let drawn = ladder(&history, Budget::default()).to_string();
+    let drawn = ladder(&history, &crate::memory::Plain, Budget::default()).to_string();
     let expected = "\
 ╟ ✗ ╢ linearizable
 ╟ ✗ ╢ sequential

@@ -34,6 +34,7 @@ use crate::Interrupt;
 use crate::protocol::shown;
 use crate::service::Services;
 use evidence::Evidence;
+pub(super) use evidence::Observed;
 
 /// How often the loop checks whether programs have ended, and whether the user has interrupted the
 /// test.

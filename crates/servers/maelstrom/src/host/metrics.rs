@@ -156,11 +156,6 @@ impl Metrics {
         (self.traffic.servers() * 100).checked_div(self.operations)
     }
 
-    /// The same for each operation that is not a query, so that reads do not improve the figure.
-    pub fn messages_per_update(&self) -> Option<u64> {
-        (self.traffic.servers() * 100).checked_div(self.updates)
-    }
-
     pub(crate) fn count<W: Workload>(&mut self, operations: &[Operation<W>]) {
         let mut spans: BTreeMap<String, Vec<Duration>> = BTreeMap::new();
         for operation in operations {

@@ -4,10 +4,9 @@
 //!             whose mean is the nemesis interval. The first partition begins at once. The schedule
 //!             is drawn before the test, so that the seed determines it.
 //! RULES       Partitions cut both directions and lose messages, as in Maelstrom. Several nodes may
-//!             be paused or killed at once: a single node or a minority, unless [`Nemesis`] names
+//!             be paused or killed at once: a single node or a minority, unless the options name
 //!             other targets.
 
-use std::str::FromStr;
 use std::time::Duration;
 
 use splitbrain_core::{
@@ -16,71 +15,12 @@ use splitbrain_core::{
 
 use super::{HostError, TestOptions};
 
-/// The settings for the faults of a test, beside those of [`TestOptions`].
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
-pub struct Nemesis {
-    /// The nodes that kills and pauses hit. The targets take turns, and the largest begins, so that
-    /// even a short test has it. If there are none, each hits one node or a minority, at random.
-    pub targets: Vec<Victims>,
-    /// Whether the verdict may be valid although a kind of fault never took effect.
-    pub may_miss: bool,
-}
-
-/// The nodes that a kill or a pause hits at once. They are chosen at random.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum Victims {
-    /// One node.
-    One,
-    /// The largest minority, and at least one node.
-    Minority,
-    /// The smallest majority.
-    Majority,
-    /// All nodes.
-    All,
-}
-
-impl Victims {
-    /// Their number in a cluster of this size.
-    fn count(self, nodes: u16) -> usize {
-        usize::from(match self {
-            Self::One => 1,
-            Self::Minority => (nodes.saturating_sub(1) / 2).max(1),
-            Self::Majority => nodes / 2 + 1,
-            Self::All => nodes,
-        })
-    }
-}
-
-impl FromStr for Victims {
-    type Err = String;
-
-    fn from_str(name: &str) -> Result<Self, String> {
-        match name {
-            "one" => Ok(Self::One),
-            "minority" => Ok(Self::Minority),
-            "majority" => Ok(Self::Majority),
-            "all" => Ok(Self::All),
-            _ => Err("expected one, minority, majority or all".into()),
-        }
-    }
-}
-
 /// Draws the faults of a test, in the order in which they begin.
 ///
 /// # Errors
 /// When a kind of fault is impossible for real processes.
 pub fn schedule(options: &TestOptions, key: Key) -> Result<Vec<Injection>, HostError> {
-    schedule_for(options, &[], key)
-}
-
-/// The same with these [`Nemesis::targets`].
-pub(super) fn schedule_for(
-    options: &TestOptions,
-    targets: &[Victims],
-    key: Key,
-) -> Result<Vec<Injection>, HostError> {
+    let targets = &options.fault_targets;
     let mut counts: Vec<usize> = targets.iter().map(|it| it.count(options.node_count)).collect();
     counts.sort_unstable();
     let mut all = Vec::new();
@@ -183,6 +123,7 @@ fn cut(nodes: u16, rng: &mut Rng) -> Option<Cut> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::host::Victims;
 
     #[test]
     fn faults_begin_and_end_within_the_time_limit() {
@@ -214,7 +155,8 @@ mod tests {
             ..TestOptions::maelstrom("x")
         };
         let targets = ["minority", "all", "one", "majority"].map(|name| name.parse().unwrap());
-        let drawn = schedule_for(&options, &targets, Key::new(0)).unwrap();
+        let options = TestOptions { fault_targets: targets.into(), ..options };
+        let drawn = schedule(&options, Key::new(0)).unwrap();
         let sizes: Vec<usize> = drawn.chunk_by(|a, b| a.at == b.at).map(<[_]>::len).collect();
         assert_eq!(sizes[..6], [5, 3, 2, 1, 5, 3]);
     }

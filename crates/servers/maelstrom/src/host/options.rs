@@ -11,6 +11,8 @@ use splitbrain_core::workload::{Sizes, Topology, Workload};
 use splitbrain_core::{FaultKind, Ratio};
 use splitbrain_sim::Latency;
 
+use super::victims::Victims;
+
 /// A test of a program. [`TestOptions::maelstrom`] has Maelstrom's defaults.
 #[derive(Clone, Debug)]
 pub struct TestOptions {
@@ -48,6 +50,11 @@ pub struct TestOptions {
     pub nemesis: Vec<FaultKind>,
     /// The mean time from one change of the nemesis to the next, per kind of fault.
     pub nemesis_interval: Duration,
+    /// The nodes that kills and pauses hit. The targets take turns, and the largest begins, so that
+    /// even a short test has it. If there are none, each hits one node or a minority, at random.
+    pub fault_targets: Vec<Victims>,
+    /// Whether the verdict may be valid although a kind of fault never took effect.
+    pub faults_may_miss: bool,
     /// The share of requests that must succeed, if any.
     pub availability: Option<Ratio>,
     /// The consistency models that the history must satisfy, all of them; if there are none, the
@@ -103,6 +110,8 @@ impl TestOptions {
             topology: Topology::Grid,
             nemesis: Vec::new(),
             nemesis_interval: Duration::from_secs(10),
+            fault_targets: Vec::new(),
+            faults_may_miss: false,
             availability: None,
             consistency_models: Vec::new(),
             seed: 0,

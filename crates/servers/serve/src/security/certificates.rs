@@ -152,19 +152,6 @@ fn name(node: NodeId) -> ServerName<'static> {
 /// When a name is wrong, or a file cannot be read or written.
 pub fn make_certificates(
     folder: &Path,
-    servers: &[(NodeId, SocketAddr)],
-    hosts: &[String],
-) -> io::Result<Vec<PathBuf>> {
-    let servers: Vec<_> = servers.iter().map(|(node, at)| (*node, (*at).into())).collect();
-    make_certificates_for(folder, &servers, hosts)
-}
-
-/// The same as [`make_certificates`], but addresses may have the names of hosts.
-///
-/// # Errors
-/// When a name is wrong, or a file cannot be read or written.
-pub fn make_certificates_for(
-    folder: &Path,
     servers: &[(NodeId, Address)],
     hosts: &[String],
 ) -> io::Result<Vec<PathBuf>> {

@@ -82,8 +82,7 @@ impl Server {
         let Settings { me, ref clocks, .. } = *settings;
         let (address, figures) = (net.address()?, Arc::new(Mutex::new(Figures::new())));
         if let Some(port) = settings.probes {
-            let ip = settings.probes_ip.unwrap_or(address.ip());
-            answer_probes(SocketAddr::new(ip, port), Arc::clone(&figures))?;
+            answer_probes(SocketAddr::new(address.ip(), port), Arc::clone(&figures))?;
         }
         let count = u16::try_from(given(settings)?.len()).unwrap_or(u16::MAX);
         let (seed, wall) = (rng.next_u64(), clocks.wall());

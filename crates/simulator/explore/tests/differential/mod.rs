@@ -14,7 +14,7 @@ use random_node::{Random, SEED, Small};
 use splitbrain_core::{Finding, History, Key, NodeId, Verdict, ms};
 use splitbrain_explore::{
     Asking, Bounds, Budget, Clocks, Control, Cuts, Explored, Fairness, Model, Order, Plan,
-    Property, Reductions, Replay, Strategy, Timers, View, explore, replay,
+    Property, Replay, Strategy, Timers, View, explore, replay,
 };
 
 /// A simple judge: an operation must not get a smaller answer than an operation that preceded it.
@@ -143,7 +143,7 @@ fn replays(seed: u64, demanding: bool, explored: &Explored, context: &str) {
 }
 
 fn reduced(sleep_sets: bool) -> Plan {
-    Plan { reductions: Reductions { sleep_sets, ..Reductions::default() }, ..Plan::STANDARD }
+    Plan { sleep_sets, ..Plan::STANDARD }
 }
 
 /// Compares the searches for one seed, if its models are small enough.

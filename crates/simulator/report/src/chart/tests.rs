@@ -37,8 +37,8 @@ fn a_storm_as_text() {
   slow queue                            ░░░░░░░░░░░░░░░░░░░░
                                         ▲ it goes wrong
 ";
-    assert_eq!(storm("queue").text_within(Style::PLAIN, 9), expected[1..]);
-    let ascii = storm("queue").text(Style { glyphs: Glyphs::Ascii, ..Style::PLAIN });
+    assert_eq!(storm("queue").text(Style::PLAIN, 9), expected[1..]);
+    let ascii = storm("queue").text(Style { glyphs: Glyphs::Ascii, ..Style::PLAIN }, 12);
     assert!(ascii.is_ascii() && !ascii.contains('?'), "{ascii}");
 }
 
@@ -48,7 +48,7 @@ fn names_stay_text_and_fit() {
     for name in ["<script>&\"", "\u{1b}[2J\n", &long] {
         let chart = storm(name).titled(name).band(at(0), at(30), name).band(at(1), at(2), "x y");
         for lines in 6..=12 {
-            let text = chart.text_within(Style::PLAIN, lines);
+            let text = chart.text(Style::PLAIN, lines);
             assert!(text.lines().count() <= lines && !text.contains('\u{1b}'), "{text}");
             assert!(text.lines().all(|line| width(line) <= 80), "{text}");
         }
@@ -60,7 +60,7 @@ fn names_stay_text_and_fit() {
 fn a_peak_among_many_values_is_seen() {
     let values = (0..43_200).map(|at| Some(Amount::whole(u64::from(at == 30_000))));
     let chart = Chart::new(ms(60_000)).panel(Panel::new("").bars("errors", values));
-    let text = chart.text(Style::PLAIN);
+    let text = chart.text(Style::PLAIN, 12);
     assert!(text.matches('█').count() == 1 + 5 && text.contains("┴10d"), "{text}");
 }
 
@@ -77,8 +77,8 @@ fn extreme_data_does_no_harm() {
                 changed = changed.replacen(&old, &new, 1);
             }
             let chart: Chart = serde_json::from_str(&changed).unwrap();
-            assert!(!chart.svg().contains("NaN") && chart.text(Style::PLAIN).contains('└'));
+            assert!(!chart.svg().contains("NaN") && chart.text(Style::PLAIN, 12).contains('└'));
         }
     }
-    assert!(Chart::new(Duration::ZERO).text(Style::PLAIN).contains('└'));
+    assert!(Chart::new(Duration::ZERO).text(Style::PLAIN, 12).contains('└'));
 }

@@ -5,8 +5,6 @@ use splitbrain_checkers::show::visible::{shown, width};
 use super::{Axis, Chart, Kind, Panel, Span};
 use crate::style::{COLUMNS, Ink, Line, Style, write};
 
-/// The usual height of a chart.
-const LINES: usize = 12;
 /// The width of the names and the scales, left of the axis: usually, and at most.
 const GUTTER: (usize, usize) = (19, 27);
 /// With more panels, none is high enough to be read.
@@ -29,13 +27,9 @@ struct Page<'a> {
 struct Cells(Vec<(Ink, String)>);
 
 impl Chart {
-    /// The chart as text of at most 12 lines and 80 columns.
-    pub fn text(&self, style: Style) -> String {
-        self.text_within(style, LINES)
-    }
-
-    /// The same in at most so many lines, and in six at least. The last panels give way.
-    pub fn text_within(&self, style: Style, lines: usize) -> String {
+    /// The chart as text, 80 columns wide. It takes at most `lines` lines, but no fewer than six.
+    /// The last panels give way.
+    pub fn text(&self, style: Style, lines: usize) -> String {
         write(self.lines(lines), style)
     }
 

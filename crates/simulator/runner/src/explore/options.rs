@@ -2,7 +2,7 @@
 
 use splitbrain_core::{NodeId, ms, quantity};
 use splitbrain_explore::{
-    Asking, Bounds, Budget, Clocks, Cuts, Limits, Order, Plan, Reductions, Strategy, Timers,
+    Asking, Bounds, Budget, Clocks, Cuts, Limits, Order, Plan, Strategy, Timers,
 };
 
 use crate::error::Result;
@@ -132,7 +132,7 @@ pub(super) fn plan(given: &Given) -> Result<Plan> {
     Ok(Plan {
         strategy,
         reach: given.texts("reach"),
-        reductions: Reductions { sleep_sets: given.has("sleep-sets"), ..Reductions::default() },
+        sleep_sets: given.has("sleep-sets"),
         limits: Limits {
             states: number("states")?.unwrap_or(usual),
             depth: given.number("depth", 0..=u32::MAX)?.unwrap_or(Limits::STANDARD.depth),

@@ -214,7 +214,7 @@ fn write_trace(folder: &Path, keep: &Keep<'_>, evidence: &Evidence<'_>) -> io::R
     trace_file::write(&about, evidence.trace, create(TRACE)?)?;
     fs::write(folder.join("diagram.svg"), picture(&about, evidence.trace, Caption::With))?;
     if evidence.trace.events.len() <= TEXT_EVENTS_MAX {
-        evidence.trace.write_with(serde_json::to_value(&about)?, create(TRACE_TEXT)?)?;
+        evidence.trace.write(serde_json::to_value(&about)?, create(TRACE_TEXT)?)?;
     }
     Ok(())
 }

@@ -26,9 +26,7 @@ use splitbrain_core::{
 };
 
 use crate::run::world::random_crash;
-use crate::{Config, Planned};
-
-pub use crate::FaultPlan;
+use crate::{Config, FaultPlan, Planned};
 
 /// The minimum duration of a fault, long enough for usual timeouts to notice it.
 const LASTS_MIN: Duration = ms(200);

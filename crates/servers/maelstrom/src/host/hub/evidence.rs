@@ -14,8 +14,15 @@ use splitbrain_core::workload::Workload;
 use splitbrain_core::{FaultKind, NodeId};
 
 use super::Hub;
-use crate::effect::{PARTITION, PAUSE, Tally};
-use crate::host::{Observed, TestOptions};
+use crate::effect::{Effect, PARTITION, PAUSE, Tally};
+use crate::host::{TestOptions, Traceback};
+
+/// What must be collected before the programs are stopped.
+pub(crate) struct Observed {
+    pub(crate) effects: Vec<Effect>,
+    pub(crate) tracebacks: Vec<Traceback>,
+    pub(crate) account: Account,
+}
 
 /// How long the host waits for killed processes at the end of the run.
 const DEATH_MAX: Duration = Duration::from_secs(3);

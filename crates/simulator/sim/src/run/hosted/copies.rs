@@ -4,8 +4,7 @@ use std::panic::Location;
 
 use splitbrain_core::opaque::{OpaqueNode, Request, Response, WithValue};
 use splitbrain_core::{
-    Context, Effect, ErrorCode, Fingerprint, Lie, Node, NodeId, Printed, Remarks, deceive_with,
-    file_of,
+    Context, Effect, ErrorCode, Fingerprint, Lie, Node, NodeId, Printed, Remarks, deceive, file_of,
 };
 
 use super::answer_now::answer_now;
@@ -49,7 +48,7 @@ impl WithValue for Table {
             deceive: |HostedNode { state, cx, said, .. }, remarks, lie| {
                 if let Some(state) = state {
                     let honest = std::mem::take(cx.effects());
-                    *cx.effects() = deceive_with(remarks, lie, state, cx.id(), said, honest);
+                    *cx.effects() = deceive(remarks, lie, state, cx.id(), said, honest);
                 }
             },
             print: |node, disk| Printed::new(node, disk),
