@@ -17,7 +17,7 @@ use splitbrain_core::workload::Sizes;
 use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity, quantity};
 use splitbrain_maelstrom::effect::Effect;
 use splitbrain_maelstrom::{Interrupt, Log, Refusals, Report, TestOptions, TestRun};
-use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Requests, Screen, Step};
+use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Page, Requests, Screen, Step};
 use splitbrain_search::{Keep, Session, runs, write_err, write_out};
 
 use crate::options::test::Stray;
@@ -225,13 +225,15 @@ fn screen<W: Judge>(
             latency: quantiles(&latencies),
             stable: quantiles(&run.verdict.spread_ns),
             idle: None,
+            requests,
             refusals: refusals.clone(),
         }),
         elapsed: Some(metrics.took),
         causes: if refusals.is_some() { CAUSES - 2 } else { CAUSES }, // must fit the terminal
+        notes,
         next,
     }
-    .render_for(requests, session.style, notes)
+    .render(session.style, Page::STANDARD)
 }
 
 /// The latencies of the successful operations, in nanoseconds.

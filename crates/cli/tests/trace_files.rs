@@ -12,7 +12,7 @@ use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Wal, ms, us};
 use splitbrain_core::{EventKind, FaultKind, Trace};
 use splitbrain_report::evidence;
 use splitbrain_report::trace_file::{About, TraceFile, write};
-use splitbrain_search::{Control, Plan, campaign};
+use splitbrain_search::{CampaignOptions, Control, Plan, campaign};
 use splitbrain_sim::{Config, Detail, Recipe, Run, Subject, run};
 
 /// Compares a run with its two files.
@@ -44,7 +44,8 @@ fn check(name: &str, recipe: &Recipe, run: &Run) -> Trace {
 fn smallest(subject: &dyn Subject, config: Config) -> (Recipe, Run) {
     let plan = Plan { seeds: 0..1_000, config, ..Plan::standard(2) };
     let control = Control { progress: &|_| (), stop: &AtomicBool::new(false) };
-    let report = campaign(subject, &plan, control).expect("it runs in these worlds");
+    let report = campaign(subject, &plan, CampaignOptions::default(), control)
+        .expect("it runs in these worlds");
     let failure = report.failure.expect("it fails in one of them");
     let (recipe, run) = failure.smallest();
     (recipe.clone(), run.clone())

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use splitbrain::ms;
 use splitbrain_core::{EventKind, FaultKind, Trace};
 use splitbrain_report::trace_file::TraceFile;
-use splitbrain_search::{Control, Plan, campaign, runs};
+use splitbrain_search::{CampaignOptions, Control, Plan, campaign, runs};
 use splitbrain_sim::Config;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_splitbrain");
@@ -118,7 +118,8 @@ fn keep_split_brain(folder: &Path) {
     };
     let plan = Plan { seeds: 0..1_000, config, ..Plan::standard(1) };
     let control = Control { progress: &|_| (), stop: &AtomicBool::new(false) };
-    let failure = campaign(&*subject, &plan, control).unwrap().failure.unwrap();
+    let failure =
+        campaign(&*subject, &plan, CampaignOptions::default(), control).unwrap().failure.unwrap();
     let (recipe, run) = failure.smallest();
     runs::write_run(folder, recipe, run).unwrap();
 }

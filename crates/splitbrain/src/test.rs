@@ -364,7 +364,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     /// # Panics
     /// If `recipe` is malformed or is for a different workload.
     pub fn replay(&self, recipe: &str) -> Simulated {
-        Simulated::replay(recipe, &|_| (self.subject)(self))
+        Simulated::replay(&*(self.subject)(self), recipe)
     }
 
     /// Like [`main`](Self::main), but also works for opaque nodes. The `explore` and `play`

@@ -9,7 +9,7 @@ use splitbrain::{Config, Test, ms};
 use splitbrain_algorithms::echo::Echo;
 use splitbrain_report::Style;
 use splitbrain_report::chart::Chart;
-use splitbrain_search::{Control, Plan, Session, Sweep};
+use splitbrain_search::{Asked, Budget, CampaignOptions, Control, Plan, Session, Sweep};
 use splitbrain_sim::{Deployed, Variety};
 
 /// A hundred users per second who try three times, and this rate in the third and fourth second.
@@ -64,8 +64,10 @@ fn a_long_run_is_kept_with_its_chart_and_a_short_trace() {
     let runs = std::env::temp_dir().join(format!("splitbrain-under-load-{}", process::id()));
     let (echo, all) = (splitbrain::subject::<Echo>("echo"), [shop(5_000).limit(recovery())]);
     let session = Session { runs: runs.clone(), ..Session::here(false) };
-    let report = session.run(&Deployed::new(&echo, &all), &plan(1), &AtomicBool::new(false));
-    let run = report.unwrap().failure.unwrap().run;
+    let asked = Asked::default();
+    let options = CampaignOptions::thorough(Budget::Seeds, &asked);
+    let ran = session.run(&Deployed::new(&echo, &all), &plan(1), options, &AtomicBool::new(false));
+    let run = ran.unwrap().0.failure.unwrap().run;
     assert!((run.trace.unwrap().operations.len() as u64) < run.metrics.operations * 3 / 4);
     let file = |name: &str| fs::read_to_string(runs.join("0001-echo").join(name)).unwrap();
     let chart: Chart = serde_json::from_str(&file("chart.json")).unwrap();

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use splitbrain_report::Style;
 use splitbrain_search::comparison::{Baseline, Comparison, TOLERANCE_PERCENT};
-use splitbrain_search::{Control, Session};
+use splitbrain_search::{Control, Report, Session};
 use splitbrain_sim::{Detail, Recipe, Variety, shrink};
 
 use crate::node::{SEEDS, SHRINKING, Tried, saved};
@@ -113,7 +113,7 @@ fn write(recipe: &Recipe, file: &Path) -> Result<String, String> {
 fn report(node: &Tried<'_>, recipe: Recipe, folder: &Path) -> Result<(), String> {
     let session = Session { style: Style::PLAIN, ..Session::here(false) };
     let report =
-        session.replay(node.subject(), recipe, SHRINKING).map_err(|why| why.to_string())?;
+        Report::replay(node.subject(), recipe, SHRINKING).map_err(|why| why.to_string())?;
     let file = |ending| folder.join(format!("{}.{ending}", report.program.replace('/', ".")));
     fs::create_dir_all(folder)
         .and_then(|()| fs::write(file("txt"), session.screen(&report, None)))

@@ -9,7 +9,7 @@ use splitbrain_core::account::Account;
 use splitbrain_core::evidence::Successes;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::{Described, End, History, SharedSort, Validity, Verdict};
-use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Requests, Screen, Step};
+use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Page, Requests, Screen, Step};
 use splitbrain_search::{Keep, Session, runs, write_err, write_out};
 use splitbrain_serve::chaos::{Observed, Tested};
 
@@ -182,14 +182,16 @@ fn screen(
             operations: succeeded,
             writes: judged.writes,
             latency: latency(run),
+            requests,
             refusals: unanswered(run),
             ..Metrics::default()
         }),
         elapsed: Some(run.took),
         causes: CAUSES,
+        notes: &rows(run, verdict, subject.servers),
         next,
     }
-    .render_for(requests, session.style, &rows(run, verdict, subject.servers))
+    .render(session.style, Page::STANDARD)
 }
 
 /// The lines about faults, orders and logs.

@@ -15,8 +15,7 @@ use splitbrain_maelstrom::router::Witness;
 use splitbrain_maelstrom::{Interrupt, Lockstep};
 use splitbrain_runner::{Command, SHRINK_OF_PROCESSES, watched};
 use splitbrain_search::{
-    Control, Measured, Plan, Session, SessionError, campaign_with_early_finding, write_err,
-    write_out,
+    CampaignOptions, Control, Plan, Session, SessionError, campaign, write_err, write_out,
 };
 use splitbrain_sim::{Config, Links, Processes, Recipe, Subject, Variety};
 
@@ -101,16 +100,16 @@ impl Visit for InVirtualTime<'_> {
         };
         let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let (interrupt, plan) = (program.interruptible()?, options.plan::<W>(threads));
-        let (mut report, effects) =
-            watched(session.progress, options.simulated_runs(), |progress| {
-                let control = Control { progress, stop: interrupt.flag() };
-                campaign_with_early_finding(program.subject(), &plan, control, &|seed, finding| {
-                    if options.simulate {
-                        print_early(seed, finding, &session);
-                    }
-                })
-            })
-            .map_err(SessionError::from)?;
+        let on_finding = |seed, finding: &Finding| {
+            if options.simulate {
+                print_early(seed, finding, &session);
+            }
+        };
+        let search = CampaignOptions { on_finding: Some(&on_finding), ..Default::default() };
+        let mut report = watched(session.progress, options.simulated_runs(), |progress| {
+            campaign(program.subject(), &plan, search, Control { progress, stop: interrupt.flag() })
+        })
+        .map_err(SessionError::from)?;
         if let Some(failure) = &mut report.failure {
             let shrunk = failure.shrunk.as_mut().map(|shrunk| &mut shrunk.recipe);
             for recipe in shrunk.into_iter().chain([&mut failure.recipe]) {
@@ -118,12 +117,11 @@ impl Visit for InVirtualTime<'_> {
                 recipe.learning = true;
             }
         }
-        let mut account = Account { errors: effects.errors().clone(), ..options.account() };
+        let mut account = Account { errors: report.errors.clone(), ..options.account() };
         let host = options.host(Path::new(""));
         simulated::account::<W>(program.witness(), &report, &host, &mut account);
-        let measured = Measured::from(report).with_account(account);
-        session.tell_measured(&measured)?;
-        let report = measured.into_report();
+        let report = report.with_account(account);
+        session.tell(&report, program.subject(), None)?;
         let below =
             simulated::notes(program.witness(), &report) + &program.notes(report.failure.is_some());
         if options.json {

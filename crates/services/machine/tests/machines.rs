@@ -18,7 +18,7 @@ use clusters::{Servers, crash, fault, program, python};
 use splitbrain_core::workload::g_set::GSet;
 use splitbrain_core::{ClockFault, DiskLoss, EventKind, Fault, Injection, NodeId, Target};
 use splitbrain_machine::{PROGRAM, Simulated};
-use splitbrain_search::{Control, Failure, Plan, campaign};
+use splitbrain_search::{CampaignOptions, Control, Failure, Plan, campaign};
 use splitbrain_sim::{Config, Detail, Processes, Run, Subject, Variety, run};
 
 fn prepare() {
@@ -62,9 +62,13 @@ fn search(
         shrink_budget,
         ..Plan::standard(1)
     };
-    let report =
-        campaign(subject, &plan, Control { progress: &|_| (), stop: &AtomicBool::new(false) })
-            .expect("the plan can be run");
+    let report = campaign(
+        subject,
+        &plan,
+        CampaignOptions::default(),
+        Control { progress: &|_| (), stop: &AtomicBool::new(false) },
+    )
+    .expect("the plan can be run");
     assert!(
         report.failure.is_some() || report.metrics.written * 4 > report.metrics.updates,
         "{:?}",

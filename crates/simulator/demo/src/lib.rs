@@ -9,7 +9,7 @@ use splitbrain_algorithms::primary_backup::PrimaryBackup;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{FaultKind, Node, Validity, ms};
 use splitbrain_report::{evidence, same_as_text};
-use splitbrain_search::{Plan, Report, Session, SessionError, judging, write_out};
+use splitbrain_search::{CampaignOptions, Plan, Report, Session, SessionError, judging, write_out};
 use splitbrain_sim::{Config, Declared, Hosted, Subject, Tolerance};
 
 const INTRODUCTION: &str = "\
@@ -85,8 +85,7 @@ pub fn split_brain(cast: &Cast<'_>, stop: &AtomicBool) -> Result<u8, SessionErro
     }
     write_out(MORAL)?;
     let plan = Plan { seeds: 0..1_000, ..Plan::standard(threads()) };
-    let report = session.campaign(cast.hero, &plan, stop)?;
-    session.tell(&report)?;
+    let (report, _) = session.run(cast.hero, &plan, CampaignOptions::default(), stop)?;
     write_out(NEXT)?;
     Ok(if report.validity() == Validity::Valid { 0 } else { 1 })
 }
@@ -115,10 +114,7 @@ pub fn partition(
     subject: &dyn Subject,
     stop: &AtomicBool,
 ) -> Result<(Report, Option<PathBuf>), SessionError> {
-    let plan = partitioned();
-    let report = session.campaign(subject, &plan, stop)?;
-    let folder = session.tell(&report)?;
-    Ok((report, folder))
+    session.run(subject, &partitioned(), CampaignOptions::default(), stop)
 }
 
 /// The clusters of [`partition`].

@@ -33,8 +33,8 @@ pub use parting::{Parting, first_differing_step, step_of};
 pub use run_step::{Frame, RunStep};
 pub use scenario_text::telling;
 pub use screen::{
-    ADVICE, CAUSES, Counts, Latency, Metrics, ROWS, Requests, Screen, Step, TRAIT, needed_traits,
-    next_lines, no_error, whole_story,
+    ADVICE, CAUSES, Counts, Latency, Metrics, Page, ROWS, Requests, Screen, Step, TRAIT,
+    needed_traits, next_lines, no_error, whole_story,
 };
 pub use shapes::{StepShapes, all_shapes, differing_shapes};
 pub use story::{Story, StoryLine, listing, told, transcript};

@@ -43,8 +43,26 @@ pub struct Screen<'a> {
     pub elapsed: Option<Duration>,
     /// The number of decisive events to show. If the screen has room, a few more follow.
     pub causes: usize,
+    /// Lines of plain text to show above the next commands.
+    pub notes: &'a [String],
     /// The commands that the user can type next.
     pub next: Vec<Step>,
+}
+
+/// The room that a screen has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Page {
+    /// The width of the terminal. A narrow one needs more lines.
+    pub columns: usize,
+    /// The number of rows that the details must fit. With `None`, the whole story is shown.
+    pub rows: Option<usize>,
+}
+
+impl Page {
+    /// A terminal of 80 by 24 characters.
+    pub const STANDARD: Self = Self { columns: COLUMNS, rows: Some(ROWS) };
+    /// As many rows as the whole story needs.
+    pub const WHOLE: Self = Self { columns: COLUMNS, rows: None };
 }
 
 /// How much was tried.
@@ -84,6 +102,8 @@ pub struct Metrics {
     /// The number of messages sent while clients requested nothing, and the duration of these
     /// periods, summed over all nodes.
     pub idle: Option<(u64, Duration)>,
+    /// How many requests were sent, and how many of them the latency covers.
+    pub requests: Requests,
     /// One sentence about the requests that did not succeed.
     pub refusals: Option<String>,
 }
@@ -132,56 +152,37 @@ const NEXT_LINES: usize = 3;
 const TIMELINE_COLUMNS: usize = 22;
 
 impl Screen<'_> {
-    /// The screen as text: at most 24 lines of at most 80 columns.
-    pub fn render(&self, style: Style) -> String {
-        self.render_within(style, COLUMNS)
-    }
+    /// The screen as text.
+    pub fn render(&self, style: Style, page: Page) -> String {
+        let columns = page_width(page.columns);
+        let rows = page.rows.map(|rows| rows.saturating_sub(self.notes.len()));
+        let mut lines = self.lines(columns, rows);
 
-    /// The same for a terminal with this number of columns. A narrow one needs more lines.
-    pub fn render_within(&self, style: Style, columns: usize) -> String {
-        self.render_in(style, columns, Some(ROWS))
-    }
+        // Notes take their room from the story, down to its last event.
+        if let Some(rows) = rows.filter(|_| !self.notes.is_empty()) {
+            let mut causes = self.causes;
+            while lines.len() > rows && causes > 0 {
+                causes -= 1;
+                lines = Self { causes, ..self.clone() }.lines(columns, Some(rows));
+            }
+        }
 
-    /// The screen with these lines of plain text above the next commands. The story of a failure
-    /// makes room for them.
-    pub fn render_with(&self, style: Style, notes: &[String]) -> String {
-        self.render_for(Requests::default(), style, notes)
-    }
-
-    /// The same, and the screen says which share of these requests its latency covers.
-    pub fn render_for(&self, requests: Requests, style: Style, notes: &[String]) -> String {
-        let rows = ROWS.saturating_sub(notes.len());
-        let with = |causes| Self { causes, ..self.clone() }.lines(COLUMNS, Some(rows), requests);
-        let fitting = (1..=self.causes).rev().map(with).find(|lines| lines.len() <= rows);
-        let mut lines = fitting.unwrap_or_else(|| with(0));
         let at = lines.len() - self.next().len();
-        let note = |text: &String| Line::indented(2).then(Ink::Plain, shown(text, COLUMNS - 2));
-        lines.splice(at..at, notes.iter().map(note));
-        write_within(lines, style, COLUMNS)
+        let note = |text: &String| Line::indented(2).then(Ink::Plain, shown(text, columns - 2));
+        lines.splice(at..at, self.notes.iter().map(note));
+
+        write_within(lines, style, columns)
     }
 
-    /// The screen with the whole story: more events, and their details in full. It may be longer
-    /// than a terminal.
-    pub fn render_whole(&self, style: Style) -> String {
-        self.render_in(style, COLUMNS, None)
-    }
-
-    /// The screen with only as many details as fit this number of rows, or with all of them.
-    pub fn render_in(&self, style: Style, columns: usize, rows: Option<usize>) -> String {
-        let columns = page_width(columns);
-        write_within(self.lines(columns, rows, Requests::default()), style, columns)
-    }
-
-    /// Lays out the report, before it is styled.
-    pub fn lines(&self, columns: usize, rows: Option<usize>, requests: Requests) -> Vec<Line> {
+    fn lines(&self, columns: usize, rows: Option<usize>) -> Vec<Line> {
         match self.verdict.validity() {
-            Validity::Valid => self.passed(columns, requests),
-            Validity::Unknown => self.undecided(columns, requests),
-            Validity::Invalid => self.failed(columns, rows, requests),
+            Validity::Valid => self.passed(columns),
+            Validity::Unknown => self.undecided(columns),
+            Validity::Invalid => self.failed(columns, rows),
         }
     }
 
-    fn failed(&self, columns: usize, rows: Option<usize>, requests: Requests) -> Vec<Line> {
+    fn failed(&self, columns: usize, rows: Option<usize>) -> Vec<Line> {
         let most = if self.causes == 0 { 0 } else { CAUSES_MAX };
         let story = match rows {
             Some(_) => Story::ranked(&self.evidence, self.causes, most),
@@ -199,7 +200,7 @@ impl Screen<'_> {
         let advice = self.verdict.remarks.iter().filter(|(name, _)| name == ADVICE);
         faults.extend(advice.flat_map(|(_, text)| indented(text, columns, 2)));
         faults.extend(self.printed(columns).into_iter().filter(|_| rows.is_some()));
-        let mut metrics = Vec::from_iter(self.metrics_in_brief(requests));
+        let mut metrics = Vec::from_iter(self.metrics_in_brief());
         metrics.extend(self.refusals(columns));
         let (shapes, next) = (Snapshot::decisive(&self.evidence), self.next());
         let middle = match rows {
@@ -221,7 +222,7 @@ impl Screen<'_> {
         [lines, smallest, middle, faults, metrics, next].concat()
     }
 
-    fn passed(&self, columns: usize, requests: Requests) -> Vec<Line> {
+    fn passed(&self, columns: usize) -> Vec<Line> {
         let worlds = no_error(self.counts.worlds, self.remark(remark::NOT_TESTED).is_some());
         let program = shown(self.program, 40);
         let elapsed = self.elapsed.map(span).unwrap_or_default();
@@ -230,7 +231,7 @@ impl Screen<'_> {
             .then(Ink::Strong, program)
             .then(Ink::Plain, format!("  {worlds}"))
             .beside(columns, Ink::Dim, elapsed);
-        lines.extend(self.metrics_table(columns, requests));
+        lines.extend(self.metrics_table(columns));
         // Remarks that weaken the verdict come first.
         let is_weak = |(name, _): &&(String, String)| remark::kind(name) == remark::Kind::Weakness;
         let remarks = self.verdict.remarks.iter();
@@ -246,14 +247,14 @@ impl Screen<'_> {
         lines
     }
 
-    fn undecided(&self, columns: usize, requests: Requests) -> Vec<Line> {
+    fn undecided(&self, columns: usize) -> Vec<Line> {
         let mut lines = self.head(columns, Ink::Strong, '?');
         for why in self.verdict.undecided.iter().take(4) {
             lines.extend(indented(why, columns, 2));
         }
         let note = "no error was found, but the run is inconclusive";
         lines.push(Line::indented(2).then(Ink::Dim, note));
-        lines.extend(self.metrics_table(columns, requests));
+        lines.extend(self.metrics_table(columns));
         lines.extend(self.next());
         lines
     }
@@ -402,14 +403,14 @@ impl Screen<'_> {
     }
 
     /// The cost of the operations in all runs before shrinking, in one line.
-    fn metrics_in_brief(&self, requests: Requests) -> Option<Line> {
+    fn metrics_in_brief(&self) -> Option<Line> {
         let metrics = self.metrics.as_ref()?;
         let mut parts = Vec::new();
         if let Some(messages) = metrics.messages {
             parts.extend(ratio(messages, metrics.operations).map(|r| format!("{r} messages/op")));
         }
         if let Some(latency) = metrics.latency {
-            let share = requests.share();
+            let share = metrics.requests.share();
             let name = share.map_or("latency".into(), |share| format!("{share} ok ·"));
             parts.push(format!("{name} p50 {} p99 {}", nanos(latency.p50), nanos(latency.p99)));
         }
@@ -427,11 +428,11 @@ impl Screen<'_> {
         text.map_or_else(Vec::new, |text| indented(text, columns, SENTENCE_LINES))
     }
 
-    fn metrics_table(&self, columns: usize, requests: Requests) -> Vec<Line> {
+    fn metrics_table(&self, columns: usize) -> Vec<Line> {
         let Some(metrics) = &self.metrics else { return Vec::new() };
         let Metrics { operations, writes, .. } = *metrics;
         let succeeded = format!("{} succeeded, {}", count(operations), plural(writes, "write"));
-        let mut lines = match requests.few_unsent() {
+        let mut lines = match metrics.requests.few_unsent() {
             None => vec![row("operations", &succeeded)],
             Some(unsent) if 29 + width(&succeeded) + 2 + width(&unsent) <= COLUMNS => {
                 vec![row("operations", &format!("{succeeded}, {unsent}"))]
@@ -447,7 +448,7 @@ impl Screen<'_> {
         per("syncs", metrics.syncs);
         per("bytes between servers", metrics.bytes);
         if let Some(latency) = metrics.latency {
-            let share = requests.share();
+            let share = metrics.requests.share();
             let name = share.map_or("latency".into(), |share| format!("latency ({share} ok)"));
             lines.push(row(&name, &quantiles(latency)));
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::remark::NOT_TESTED;
 use splitbrain_core::{ms, quantity};
-use splitbrain_search::{Budget, Plan, Session, write_err};
+use splitbrain_search::{Budget, CampaignOptions, Plan, Session, write_err};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Deployed, Subject, Variety, run_unjudged};
 
@@ -108,8 +108,8 @@ impl Sim {
         if let Some(config) = self.config.as_deref().cloned() {
             let plan = Plan { config, variety: Variety::Temper, ..plan };
             let session = Session { harder: String::new(), ..session };
-            let report = session.campaign(subject, &plan, (program.stop)()?)?;
-            session.tell(&report)?;
+            let stop = (program.stop)()?;
+            let (report, _) = session.run(subject, &plan, CampaignOptions::default(), stop)?;
             return Ok(report.validity().exit_status());
         }
         let clusters = setup::clusters(&self.given, program)?;
@@ -125,7 +125,9 @@ impl Sim {
             None => (plan, clusters.budget()),
         };
         let stop = (program.stop)()?;
-        let report = session.run_as_asked(subject, &plan, (budget, &asked), self.coverage, stop)?;
+        let session = Session { coverage: self.coverage, ..session };
+        let options = CampaignOptions::thorough(budget, &asked);
+        let (report, _) = session.run(subject, &plan, options, stop)?;
         #[cfg(unix)]
         if let Some(splitbrain) = self.given.text("compare-with")
             && report.validity() == splitbrain_core::Validity::Valid

@@ -226,7 +226,8 @@ fn timed(
     staging: Staging<'_>,
     meters: &[String],
 ) -> Result<(Value, Vec<u8>)> {
-    let Staged { recipe, run, measures, found_at } = staged(subject, recipe, staging)?;
+    let Staged { recipe, mut run, found_at } = staged(subject, recipe, staging)?;
+    let measures = run.measures.take();
     let trace = run.trace.as_ref().ok_or("the run has no trace")?;
     let last = trace.events.last().map_or(Time::ZERO, |event| event.at);
     let Config { links, duration, nodes, .. } = &recipe.config;

@@ -9,7 +9,7 @@ use splitbrain_checkers::show::visible::{plural, shown, span};
 use splitbrain_core::account::{Account, Errors};
 use splitbrain_core::{DiskLoss, Fault, FaultKind, Finding, Injection, ms, remark};
 use splitbrain_sim::deployment::{Deployment, Incident, Trouble};
-use splitbrain_sim::measures::{Limit, Measure, Measures, Meter};
+use splitbrain_sim::measures::{Limit, Measure, Meter};
 use splitbrain_sim::{Config, GROWS, Kinds, Observed, Recipe, Run, Subject, faults_of_incidents};
 
 /// What the user has asked of a search, beyond its plan and its deployments.
@@ -42,7 +42,7 @@ pub enum Need {
 
 /// What has happened in the clusters so far.
 #[derive(Clone, Default, Debug)]
-pub struct Effects {
+pub(crate) struct Effects {
     clusters: u64,
     nodes_max: u16,
     /// For each kind of fault that has begun, whether it took effect.
@@ -69,18 +69,15 @@ struct Deployed {
 
 impl Effects {
     /// What has happened in one cluster.
-    pub(crate) fn of(
-        subject: &dyn Subject,
-        recipe: &Recipe,
-        (run, measures, observed): (&Run, Option<&Measures>, Observed),
-    ) -> Self {
+    pub(crate) fn of(subject: &dyn Subject, recipe: &Recipe, run: &mut Run) -> Self {
+        let observed = std::mem::take(&mut run.observed);
         let Observed { hits, errors, mut counters, gauges, has_keys, has_transactions, .. } =
             observed;
         let mut effects =
             Self { clusters: 1, nodes_max: recipe.config.nodes, errors, ..Self::default() };
         effects.kinds = observed.kinds;
         effects.breach = observed.breach.map(|finding| (recipe.seed, finding));
-        let tally = measures.map(|measures| measures.tally(None)).unwrap_or_default();
+        let tally = run.measures.as_ref().map(|measures| measures.tally(None)).unwrap_or_default();
         let has_work = tally.counts.keys().any(|(name, _)| name == "busy-us");
         // A slow machine only makes its work longer.
         let is_idle = |it: &Fault| matches!(it, Fault::Slow { handler, .. } if handler.is_zero());
@@ -147,7 +144,7 @@ impl Effects {
     }
 
     /// The errors that the clients got.
-    pub const fn errors(&self) -> &Errors {
+    pub(crate) const fn errors(&self) -> &Errors {
         &self.errors
     }
 

@@ -7,20 +7,20 @@
 //!             found a later failure first.
 //! RULES       The report counts only the clusters up to the first failure. The first cluster runs
 //!             twice, and the two runs are compared event by event: see unfit.rs.
-//! READ NEXT   campaign/chunks.rs → budget.rs → needs.rs
+//! READ NEXT   campaign/chunks.rs → budget.rs → needs.rs → measured.rs
 
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use splitbrain_core::account::Account;
+use splitbrain_core::account::{Account, Errors};
 use splitbrain_core::evidence::Successes;
 use splitbrain_core::{Finding, Validity, Verdict};
-use splitbrain_sim::measures::{Measures, Pool};
+use splitbrain_sim::measures::Pool;
 use splitbrain_sim::{
     Config, Detail, Effort, Metrics, Recipe, RecipeError, Run, Shrunk, Subject, Variety,
-    draw_world, run, run_observed, shrink_until,
+    draw_world, run, shrink_until,
 };
 
 use super::account::{Asked, Effects};
@@ -32,6 +32,7 @@ mod describe;
 mod difference;
 mod each_seed;
 mod long_run;
+mod measured;
 mod needs;
 mod tracing;
 mod unfit;
@@ -39,9 +40,10 @@ mod unfit;
 pub use budget::Budget;
 use chunks::{Sum, Work};
 pub(crate) use claim::claim;
-pub use describe::describe;
 pub use difference::first_difference;
 pub(crate) use each_seed::each_seed;
+pub use measured::Shown;
+pub(crate) use measured::{figures, share, takes_time, value};
 pub(crate) use tracing::{for_a_story, is_under_load, traced};
 use unfit::{First, NODE_NONDET, confirmed, nondeterminism, try_first};
 
@@ -97,6 +99,29 @@ impl Plan {
     }
 }
 
+/// What a search does beyond its [`Plan`]. By default, it does nothing more.
+#[derive(Clone, Copy, Default)]
+pub struct CampaignOptions<'a> {
+    /// How far the search goes on after the seeds of the plan.
+    pub budget: Budget,
+    /// Whether each run ends with a [health check](Recipe::health_check).
+    pub has_health_check: bool,
+    /// What the user has asked to test. If it is given, the verdict names whatever had no effect,
+    /// and the search fails if its runs together miss a limit of their deployment.
+    pub asked: Option<&'a Asked>,
+    /// Receives the failing seed and its finding before shrinking starts.
+    pub on_finding: Option<&'a OnFinding<'a>>,
+}
+
+type OnFinding<'a> = dyn Fn(u64, &Finding) + 'a;
+
+impl<'a> CampaignOptions<'a> {
+    /// The options of `splitbrain sim` and of a `#[test]`, whose pass must be backed by evidence.
+    pub const fn thorough(budget: Budget, asked: &'a Asked) -> Self {
+        Self { budget, has_health_check: true, asked: Some(asked), on_finding: None }
+    }
+}
+
 /// The progress of a search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Progress {
@@ -128,7 +153,7 @@ pub struct Control<'a> {
 }
 
 /// The result of a search.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Report {
     /// The program.
     pub program: String,
@@ -148,6 +173,15 @@ pub struct Report {
     pub failure: Option<Failure>,
     /// The duration of the search.
     pub elapsed: Duration,
+    /// The errors that the clients received.
+    pub errors: Errors,
+    /// What was asked for and had no effect. Set it with [`with_account`](Self::with_account).
+    pub account: Account,
+    /// The name of each of the program's [deployments](Subject::deployments), and the measures of
+    /// its runs.
+    pub pools: Vec<(String, Pool)>,
+    /// The run whose chart is shown, if the search was held to the limits of a deployment.
+    pub shown: Option<Shown>,
 }
 
 /// A cluster in which the program failed.
@@ -178,8 +212,8 @@ impl Report {
             // A replay asks whether one failure is gone, and the fix may be to reject its requests.
             metrics: Metrics { successes: Successes::default(), ..run.metrics.clone() },
             digest: run.digest,
-            failure: None,
             elapsed,
+            ..Self::default()
         }
     }
 
@@ -206,56 +240,23 @@ impl Report {
 /// Runs the search.
 ///
 /// # Errors
-/// When the program cannot run in these clusters.
+/// When the program cannot run in these clusters, or one of its deployments is wrong.
 pub fn campaign(
     subject: &dyn Subject,
     plan: &Plan,
+    options: CampaignOptions<'_>,
     control: Control<'_>,
 ) -> Result<Report, RecipeError> {
-    campaign_measured(subject, plan, control).map(|(report, _)| report)
-}
+    let draw = |seed| {
+        let recipe = plan.recipe(subject, seed);
+        if options.has_health_check { recipe.with_health_check() } else { recipe }
+    };
+    let found = run_all(subject, plan, options, control, &draw)?;
 
-/// Runs the search. Also returns the measures for each of the program's
-/// [deployments](Subject::deployments), in their order.
-///
-/// # Errors
-/// When the program cannot run in these clusters, or one of its deployments is wrong.
-pub fn campaign_measured(
-    subject: &dyn Subject,
-    plan: &Plan,
-    control: Control<'_>,
-) -> Result<(Report, Vec<Pool>), RecipeError> {
-    let draw = |seed| plan.recipe(subject, seed);
-    let found = run_all(subject, plan, Budget::Seeds, control, &draw, &|_, _| ())?;
-    Ok((found.report, found.pools))
-}
-
-/// Runs the search. Also returns what has happened in its clusters.
-///
-/// # Errors
-/// When the program cannot run in these clusters.
-pub fn campaign_with_effects(
-    subject: &dyn Subject,
-    plan: &Plan,
-    control: Control<'_>,
-) -> Result<(Report, Effects), RecipeError> {
-    campaign_with_early_finding(subject, plan, control, &|_, _| ())
-}
-
-/// Like [`campaign_with_effects`], but calls `on_finding` with the failing seed and its finding
-/// before shrinking starts.
-///
-/// # Errors
-/// When the program cannot run with these settings.
-pub fn campaign_with_early_finding(
-    subject: &dyn Subject,
-    plan: &Plan,
-    control: Control<'_>,
-    on_finding: &dyn Fn(u64, &Finding),
-) -> Result<(Report, Effects), RecipeError> {
-    let draw = |seed| plan.recipe(subject, seed);
-    let found = run_all(subject, plan, Budget::Seeds, control, &draw, on_finding)?;
-    Ok((found.report, found.effects))
+    match options.asked {
+        Some(asked) => found.held_to(asked, subject, plan, control),
+        None => Ok(found.report),
+    }
 }
 
 /// The account of a search that keeps none, from as few of its first clusters as show all effects.
@@ -277,50 +278,25 @@ pub fn account_ahead(
             return Ok(asked.account.clone());
         }
         let recipe = plan.recipe(subject, seed);
-        let (run, measures, observed) = run_observed(subject, &recipe, Detail::Verdict)?;
+        let mut run = run(subject, &recipe, Detail::Verdict)?;
         if run.verdict.validity() == Validity::Invalid {
             return Ok(asked.account.clone()); // the search will find this, too
         }
-        effects.add(Effects::of(subject, &recipe, (&run, measures.as_ref(), observed)));
+        effects.add(Effects::of(subject, &recipe, &mut run));
     }
     Ok(account(&effects))
 }
 
 /// All that a search has found.
-pub(crate) struct Found {
-    pub(crate) report: Report,
-    /// The measures for each deployment.
-    pub(crate) pools: Vec<Pool>,
-    pub(crate) effects: Effects,
+struct Found {
+    report: Report,
+    effects: Effects,
     /// The run of the first seed, if it has a deployment.
-    pub(crate) first: Option<(Run, Measures)>,
+    first: Option<Run>,
     /// Whether the time of the budget has ended before its events.
-    pub(crate) is_late: bool,
+    is_late: bool,
     /// Why the long fault-free run was inconclusive, if it was.
-    pub(crate) long_run: Option<&'static str>,
-}
-
-/// Runs the search; each cluster ends with a [health check](Recipe::health_check).
-///
-/// # Errors
-/// When the program cannot run in these clusters.
-pub fn campaign_with_health_check(
-    subject: &dyn Subject,
-    plan: &Plan,
-    control: Control<'_>,
-) -> Result<Report, RecipeError> {
-    campaign_within(subject, plan, Budget::Seeds, control).map(|found| found.report)
-}
-
-/// Runs the search with health checks, and goes on until the budget is spent.
-pub(crate) fn campaign_within(
-    subject: &dyn Subject,
-    plan: &Plan,
-    budget: Budget,
-    control: Control<'_>,
-) -> Result<Found, RecipeError> {
-    let draw = |seed| plan.recipe(subject, seed).with_health_check();
-    run_all(subject, plan, budget, control, &draw, &|_, _| ())
+    long_run: Option<&'static str>,
 }
 
 /// A function that returns the time since this call.
@@ -353,10 +329,9 @@ type Draw<'a> = &'a (dyn Fn(u64) -> Recipe + Sync);
 fn run_all(
     subject: &dyn Subject,
     plan: &Plan,
-    budget: Budget,
+    CampaignOptions { budget, on_finding, .. }: CampaignOptions<'_>,
     control: Control<'_>,
     draw: Draw<'_>,
-    on_finding: &dyn Fn(u64, &Finding),
 ) -> Result<Found, RecipeError> {
     let elapsed = &stopwatch();
     let turns = 0..subject.deployments().len() as u64;
@@ -377,7 +352,9 @@ fn run_all(
     let worlds = if is_late { worlds.min(total.worlds) } else { worlds };
     let goes_on = budget != Budget::Seeds && !is_late && !control.is_stopped();
     let long_run = if goes_on { long_run::finish(subject, plan, draw, &mut total)? } else { None };
-    total.failed.iter().for_each(|(seed, run)| on_finding(*seed, &worst(&run.verdict)));
+    if let (Some(on_finding), Some((seed, run))) = (on_finding, &total.failed) {
+        on_finding(*seed, &worst(&run.verdict));
+    }
     // Before the first cluster has run twice, the search is not complete.
     let is_unchecked = !reuses && control.is_stopped() && total.worlds <= worlds;
     let unfit = match unfit {
@@ -395,6 +372,8 @@ fn run_all(
         }
         (None, None) => None,
     };
+    let names = subject.deployments().iter().map(|deployment| deployment.name.clone());
+    let pools = turns.map(|turn| total.pools.remove(&turn).unwrap_or_default());
     let report = Report {
         program: subject.name().into(),
         workload: subject.workload().into(),
@@ -405,9 +384,11 @@ fn run_all(
         digest,
         failure,
         elapsed: elapsed(),
+        errors: total.effects.errors().clone(),
+        pools: names.zip(pools).collect(),
+        ..Report::default()
     };
-    let pools = turns.map(|turn| total.pools.remove(&turn).unwrap_or_default()).collect();
-    Ok(Found { report, pools, effects: total.effects, first: total.first, is_late, long_run })
+    Ok(Found { report, effects: total.effects, first: total.first, is_late, long_run })
 }
 
 impl Control<'_> {

@@ -19,7 +19,7 @@ use splitbrain_sim::measures::{Amount, Measure, Tally};
 use splitbrain_sim::{RecipeError, Subject, Variety, draw_deployed, run_unjudged};
 
 use crate::campaign::{Control, Plan};
-use crate::measured::{takes_time, value};
+use crate::campaign::{takes_time, value};
 
 /// The number of rates.
 const RATES: u32 = 10;

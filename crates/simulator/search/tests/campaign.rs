@@ -8,7 +8,9 @@ use splitbrain_checkers::Judge;
 use splitbrain_core::workload::g_set::{GSet, Request, Response};
 use splitbrain_core::{Context, ErrorCode, History, Node, NodeId, RequestId, Validity, Wal};
 use splitbrain_report::Style;
-use splitbrain_search::{Budget, Control, Measured, Plan, Progress, Report, Session, campaign};
+use splitbrain_search::{
+    Asked, Budget, CampaignOptions, Control, Plan, Progress, Report, Session, campaign,
+};
 use splitbrain_sim::{Cluster, Config, Hosted, Judging, Recipe, RecipeError, Subject, Variety};
 
 /// A set that each node keeps on its disk, and sends to all others again and again. A node syncs
@@ -73,7 +75,13 @@ fn subject<const SYNC_FIRST: bool>() -> impl Subject {
 
 fn run(subject: &dyn Subject, plan: &Plan) -> Report {
     let stop = AtomicBool::new(false);
-    let report = campaign(subject, plan, Control { progress: &|_| {}, stop: &stop }).unwrap();
+    let report = campaign(
+        subject,
+        plan,
+        CampaignOptions::default(),
+        Control { progress: &|_| {}, stop: &stop },
+    )
+    .unwrap();
     Report { elapsed: std::time::Duration::ZERO, ..report }
 }
 
@@ -117,7 +125,9 @@ fn within(subject: &dyn Subject, seeds: u64, budget: Budget, threads: usize) -> 
     let plan = Plan { seeds: 0..seeds, variety: Variety::Mixed, ..Plan::standard(threads) };
     let progress = |it: Progress| assert!(it.done <= it.worlds);
     let control = Control { progress: &progress, stop: &AtomicBool::new(false) };
-    let report = Measured::campaign_within(subject, &plan, budget, control).unwrap().into_report();
+    let asked = Asked::default();
+    let options = CampaignOptions::thorough(budget, &asked);
+    let report = campaign(subject, &plan, options, control).unwrap();
     Report { elapsed: std::time::Duration::ZERO, ..report }
 }
 
@@ -171,7 +181,7 @@ fn a_stop_keeps_what_was_done() {
     };
     let plan = Plan { seeds: 0..100_000, ..Plan::standard(1) };
     let control = Control { progress: &progress, stop: &stop };
-    let report = campaign(&subject::<true>(), &plan, control).unwrap();
+    let report = campaign(&subject::<true>(), &plan, CampaignOptions::default(), control).unwrap();
     assert_eq!(report.worlds, seen.into_inner());
     assert!(report.worlds > 0 && report.worlds < 100_000);
     assert_eq!(report.validity(), Validity::Unknown, "nobody knows of the others");
@@ -182,7 +192,9 @@ fn a_stop_ends_the_shrinking_with_the_smallest_run_so_far() {
     let stop = AtomicBool::new(false);
     let progress = |progress: Progress| stop.store(progress.shrinking, Ordering::Relaxed);
     let control = Control { progress: &progress, stop: &stop };
-    let report = campaign(&subject::<false>(), &Plan::standard(2), control).unwrap();
+    let report =
+        campaign(&subject::<false>(), &Plan::standard(2), CampaignOptions::default(), control)
+            .unwrap();
     let failure = report.failure.unwrap();
     let shrunk = failure.shrunk.unwrap();
     assert_eq!((shrunk.runs, shrunk.minimal), (1, false));

@@ -56,8 +56,8 @@ pub use run::sockets::{CLOSES, DIALS};
 pub use run::subject::Subject;
 pub use run::world::{
     CUT_OFF, ClockError, GOAL_MISSED, GONE, LEADS, OPEN_WORK, RUNAWAY, Recorded, Run, Staged,
-    Staging, Timeline, add_state_changes, alike, provoked, run, run_afresh, run_measured,
-    run_unjudged, run_with_states, run_with_timeline, staged,
+    Staging, Timeline, add_state_changes, alike, provoked, run, run_afresh, run_unjudged,
+    run_with_states, run_with_timeline, staged,
 };
-pub use run::world::{DEGRADED, GROWS, Observed, run_observed};
+pub use run::world::{DEGRADED, GROWS, Observed};
 pub use shrink::{Effort, Shrunk, shrink, shrink_until, without_node};

@@ -13,7 +13,7 @@ use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::{Amount, Limit, Measure, Measures, Pool, Tally};
 use splitbrain_sim::{
     Config, Detail, Effort, Hosted, Judging, Latency, Links, Recipe, Run, Subject, Variety,
-    draw_deployed, run, run_measured, shrink,
+    draw_deployed, run, shrink,
 };
 
 const JUDGING: Judging<LinKv> =
@@ -124,8 +124,9 @@ fn recipe(changes: &Value) -> Recipe {
 }
 
 fn measured(changes: &Value) -> (Run, Measures) {
-    let (run, measures) = run_measured(&shop(), &recipe(changes), Detail::Verdict).unwrap();
-    (run, measures.unwrap())
+    let mut run = run(&shop(), &recipe(changes), Detail::Verdict).unwrap();
+    let measures = run.measures.take().unwrap();
+    (run, measures)
 }
 
 fn tally(changes: &Value) -> Tally {
@@ -441,9 +442,9 @@ fn a_recipe_repeats_its_run_with_any_detail() {
         recipe(&json!({"incident": stalls, "load": load, "machines": {"bandwidth": 9_000}}));
     assert!(recipe.faults.len() > 4 && recipe.to_json().len() < 5_000);
     let read = Recipe::from_json(&recipe.to_json()).unwrap();
-    let (plain, measures) = run_measured(&shop(), &recipe, Detail::Verdict).unwrap();
-    let (full, again) = run_measured(&shop(), &read, Detail::Full).unwrap();
-    assert_eq!((plain.digest, measures), (full.digest, again));
+    let plain = run(&shop(), &recipe, Detail::Verdict).unwrap();
+    let full = run(&shop(), &read, Detail::Full).unwrap();
+    assert_eq!((plain.digest, plain.measures), (full.digest, full.measures));
     assert!(full.trace.unwrap().lanes.len() <= 5, "the users share a lane");
 }
 

@@ -7,7 +7,7 @@ use splitbrain::load::{Deployment, Load, Tally};
 use splitbrain::settings::Latency;
 use splitbrain::workload::{Draw, Workload};
 use splitbrain::{Api, Config, Node, Verdict, ms};
-use splitbrain_sim::{Detail, Hosted, Judging, Links, Variety, draw_deployed, run_measured};
+use splitbrain_sim::{Detail, Hosted, Judging, Links, Variety, draw_deployed, run};
 
 /// A measurement and its expected value, in thousandths.
 pub(crate) struct Figure {
@@ -115,10 +115,10 @@ pub(crate) fn measure_with<N: Node<Api = Ping>>(
     let (links, duration) = (Links::perfect(latency), ms(60_000));
     let config = Config { links, duration, operations: 0, ..Config::standard().calm() };
     let recipe = draw_deployed(&node, deployment, Variety::None, &config, seed);
-    let ran = recipe.and_then(|recipe| run_measured(&node, &recipe, Detail::Verdict));
-    let (run, measures) = ran.expect("the deployment is right");
+    let ran = recipe.and_then(|recipe| run(&node, &recipe, Detail::Verdict));
+    let run = ran.expect("the deployment is right");
     assert_eq!(run.verdict.findings, []);
-    measures.expect("a deployment is measured").tally(phase)
+    run.measures.expect("a deployment is measured").tally(phase)
 }
 
 /// The sum of a counter over all nodes.

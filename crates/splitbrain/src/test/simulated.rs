@@ -6,14 +6,16 @@ use std::sync::atomic::AtomicBool;
 use splitbrain_core::remark::NOTE;
 use splitbrain_core::{Validity, Verdict};
 use splitbrain_report::Style;
-use splitbrain_search::{Budget, Control, Coverage, Measured, Plan, Session, write_err};
+use splitbrain_search::{
+    Asked, Budget, CampaignOptions, Control, Coverage, Plan, Report, Session, campaign, write_err,
+};
 use splitbrain_sim::measures::{Amount, Measures, Reading, Tally};
 use splitbrain_sim::{Effort, Recipe, Subject};
 
 /// The result of a simulation test. Print it to see the verdict and the smallest failing run.
 #[derive(Clone, Debug)]
 pub struct Simulated {
-    measured: Measured,
+    report: Report,
     screen: String,
 }
 
@@ -26,58 +28,58 @@ fn session() -> Session {
 }
 
 impl Simulated {
-    pub(crate) fn of(name: &str, measured: Result<Measured, impl fmt::Display>) -> Self {
-        let measured = measured.unwrap_or_else(|why| panic!("{name} cannot be simulated: {why}"));
-        Self { screen: session().measured_screen(&measured, None), measured }
+    fn of(name: &str, report: Result<Report, impl fmt::Display>) -> Self {
+        let report = report.unwrap_or_else(|why| panic!("{name} cannot be simulated: {why}"));
+        Self { screen: session().screen(&report, None), report }
     }
 
     pub(crate) fn within(subject: &dyn Subject, plan: &Plan, budget: Budget) -> Self {
-        Self::of(subject.name(), Measured::campaign_within(subject, plan, budget, UNWATCHED))
+        let asked = Asked::default();
+        let options = CampaignOptions::thorough(budget, &asked);
+        Self::of(subject.name(), campaign(subject, plan, options, UNWATCHED))
     }
 
     /// Adds the coverage of the runs up to the first failure.
     pub(crate) fn with_coverage(mut self, subject: &dyn Subject, plan: &Plan) -> Self {
-        let seeds = plan.seeds.start..plan.seeds.start + self.measured.report().worlds;
+        let seeds = plan.seeds.start..plan.seeds.start + self.report.worlds;
         let coverage = Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, UNWATCHED);
         self.screen += &coverage.expect("these clusters have run before").table(Style::PLAIN);
         self
     }
 
-    /// Replays a run. `subject` creates the node from the name in the recipe.
-    pub(crate) fn replay(recipe: &str, subject: &dyn Fn(&str) -> Box<dyn Subject>) -> Self {
+    pub(crate) fn replay(subject: &dyn Subject, recipe: &str) -> Self {
         let recipe = Recipe::from_json(recipe).unwrap_or_else(|why| panic!("{why}"));
-        let subject = subject(&recipe.program);
-        Self::of(subject.name(), Measured::replay(&*subject, recipe, Effort::NONE))
+        Self::of(subject.name(), Report::replay(subject, recipe, Effort::NONE))
     }
 
     /// Whether the node passed: no run failed, most runs could be checked, enough operations
     /// succeeded, and the configured lies, incidents and limits took effect.
     pub fn is_valid(&self) -> bool {
-        self.measured.report().validity() == Validity::Valid
+        self.report.validity() == Validity::Valid
     }
 
     /// The verdict on the smallest failing run, or an empty verdict if no run failed.
     pub fn verdict(&self) -> Verdict {
-        let failure = self.measured.report().failure.as_ref();
+        let failure = self.report.failure.as_ref();
         failure.map_or_else(Verdict::default, |failure| failure.smallest().1.verdict.clone())
     }
 
     /// The time series measured in a [deployment](crate::Test::deployment). They come from the
     /// failing run, or from the first run if none failed.
     pub fn measures(&self) -> Option<&Measures> {
-        self.measured.measures()
+        self.report.measures()
     }
 
     /// Totals across all runs with a deployment: users, attempts, latencies and counters.
     pub fn tally(&self) -> Tally {
-        self.measured.tally()
+        self.report.tally()
     }
 
     /// The measured value for the named limit, from the first deployment that defines it. Returns
     /// `None` if there is no such limit or nothing was measured.
     pub fn reading(&self, limit: &str) -> Option<Amount> {
         let is_it = |reading: &Reading| reading.limit.name == limit;
-        self.measured.readings().into_iter().find(is_it)?.value
+        self.report.readings().into_iter().find(is_it)?.value
     }
 
     /// Fails the test unless the result is valid.
@@ -88,11 +90,11 @@ impl Simulated {
     #[track_caller]
     pub fn assert_valid(&self) {
         assert!(self.is_valid(), "\n{self}");
-        let report = self.measured.report();
-        for gap in &self.measured.account().idle {
+        let report = &self.report;
+        for gap in &self.report.account.idle {
             _ = write_err(&format!("note: {}: not tested: {gap}\n", report.program));
         }
-        for (_, text) in self.measured.account().notes.iter().filter(|(key, _)| key == NOTE) {
+        for (_, text) in self.report.account.notes.iter().filter(|(key, _)| key == NOTE) {
             _ = write_err(&format!("note: {}: {text}\n", report.program));
         }
         if let (undecided @ 1.., Some(why)) = &report.undecided {
@@ -129,19 +131,18 @@ mod tests {
     #[test]
     fn operations_that_were_never_sent_are_counted() {
         let simulated = calm(20_000, 2).nodes(1).run();
-        let metrics = &simulated.measured.report().metrics;
+        let metrics = &simulated.report.metrics;
         assert_eq!(metrics.operations + metrics.unsent(), 20_000);
         let unsent = splitbrain_checkers::show::visible::count(metrics.unsent());
         let (screen, said) = (&simulated.screen, format!("{unsent} planned operations were never"));
         assert!(screen.contains(&said) && screen.contains("--rate"), "{screen}");
-        let verdict = splitbrain_search::describe(simulated.measured.report());
+        let verdict = simulated.report.describe();
         assert_eq!(verdict["operations_unsent"], metrics.unsent());
     }
 
     #[test]
     fn a_latency_says_which_share_it_covers() {
-        let Simulated { measured, screen } = calm(100, 5).run();
-        let report = measured.report();
+        let Simulated { report, screen } = calm(100, 5).run();
         let share = report.metrics.latency.count() * 100 / report.metrics.operations;
         assert!(share < 100 && screen.contains(&format!("latency ({share} % ok)")), "{screen}");
     }
@@ -150,13 +151,12 @@ mod tests {
     fn a_long_run_is_no_runaway() {
         let simulated = calm(5_000, 100).run();
         simulated.assert_valid();
-        assert!(simulated.measured.report().metrics.events > 10_000);
+        assert!(simulated.report.metrics.events > 10_000);
     }
 
     #[test]
     fn encoding_changes_the_bytes_and_not_the_run() {
-        let [plain, encoded] =
-            [calm(100, 5), calm(100, 5).encoded()].map(|it| it.run().measured.into_report());
+        let [plain, encoded] = [calm(100, 5), calm(100, 5).encoded()].map(|it| it.run().report);
         assert_eq!((encoded.failure, encoded.digest), (None, plain.digest));
         assert_ne!(encoded.metrics.bytes, plain.metrics.bytes);
     }
@@ -168,7 +168,7 @@ mod tests {
         let id = simulated.verdict().findings[0].id.to_string();
         let said = splitbrain_core::caught(|| simulated.assert_valid()).unwrap_err();
         assert!(said.contains(&id) && said.contains("why it could happen"), "{said}");
-        let failure = simulated.measured.report().failure.as_ref().unwrap();
+        let failure = simulated.report.failure.as_ref().unwrap();
         let again = Test::<PrimaryBackup>::new().replay(&failure.smallest().0.to_json());
         assert_eq!(again.verdict(), simulated.verdict());
     }

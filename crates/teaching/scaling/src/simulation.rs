@@ -11,7 +11,7 @@ use splitbrain_sim::deployment::{Deployment, Load, Part};
 use splitbrain_sim::measures::{Measures, Row};
 use splitbrain_sim::{
     Cluster, Config, Detail, Hosted, Judging, Latency, Links, Planned, Recipe, RecipeError,
-    Subject, Variety, draw_deployed, run_measured,
+    Subject, Variety, draw_deployed, run,
 };
 
 use crate::checker::{self, Analysis};
@@ -71,15 +71,16 @@ impl<'a> Run<'a> {
         let judging = Judging { judge: check, write: |_| String::new() };
         let site = Trusted(Hosted::new("site", judging));
         let crashes = setup.crashes();
-        let (run, measures) = recipe(&site, setup, &crashes)
-            .and_then(|recipe| run_measured(&site, &recipe, Detail::Verdict))
+        let run = recipe(&site, setup, &crashes)
+            .and_then(|recipe| run(&site, &recipe, Detail::Verdict))
             .map_err(|error| error.to_string())?;
         if let Some(finding) = run.verdict.findings.first() {
             return Err(format!("the simulation failed: {}", finding.sentence));
         }
         let analysis = run.verdict.remarks.iter().find(|(name, _)| name == ANALYSIS);
         let analysis = analysis.and_then(|(_, json)| serde_json::from_str(json).ok());
-        let (analysis, measures) = analysis.zip(measures).ok_or("the simulation had no result")?;
+        let (analysis, measures) =
+            analysis.zip(run.measures).ok_or("the simulation had no result")?;
         Ok(Self { setup, analysis, crashes, measures })
     }
 

@@ -8,7 +8,7 @@
 use splitbrain_core::workload::echo::{Echo, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId};
 use splitbrain_sim::deployment::{Deployment, Part};
-use splitbrain_sim::{Config, Detail, Latency, Links, Variety, draw_deployed, run_measured};
+use splitbrain_sim::{Config, Detail, Latency, Links, Variety, draw_deployed, run};
 
 /// The vector has 1 MiB, and a machine sends it in 100 ms.
 const NUMBERS: usize = 1 << 17;
@@ -77,9 +77,9 @@ fn measure(nodes: u16, packets: u64) -> u64 {
     let config = Config { links, operations: 0, ..Config::standard().calm() };
     let subject = splitbrain::subject::<Member>("ring");
     let recipe = draw_deployed(&subject, &ring, Variety::None, &config, 0).unwrap();
-    let (run, measures) = run_measured(&subject, &recipe, Detail::Verdict).unwrap();
+    let run = run(&subject, &recipe, Detail::Verdict).unwrap();
     assert_eq!(run.verdict.findings, []);
-    let mut times = measures.unwrap().tally(None).counts;
+    let mut times = run.measures.unwrap().tally(None).counts;
     times.retain(|(name, _), _| name == "done-us");
     assert_eq!(times.len(), usize::from(nodes));
     times.into_values().max().unwrap()

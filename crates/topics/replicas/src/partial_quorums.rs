@@ -13,9 +13,7 @@ use splitbrain::load::{Deployment, Load, Part};
 use splitbrain_core::fixed_point::{ONE, multiply};
 use splitbrain_core::workload::echo::{Echo, Request, Response};
 use splitbrain_core::{Context, Node, NodeId, RequestId, ms};
-use splitbrain_sim::{
-    Config, Detail, Hosted, Latency, Links, Variety, draw_deployed, run_measured,
-};
+use splitbrain_sim::{Config, Detail, Hosted, Latency, Links, Variety, draw_deployed, run};
 
 /// A mixture of a Pareto distribution and an exponential one.
 struct Delay {
@@ -147,9 +145,9 @@ fn check(parameters: &[(&str, u64)], thousands: u64, expected: u64, tolerance: u
     let links = Links::perfect(Latency::Constant(0));
     let config = Config { links, operations: 0, ..Config::standard().calm() };
     let recipe = draw_deployed(&node, &deployment, Variety::None, &config, 0).unwrap();
-    let (run, measures) = run_measured(&node, &recipe, Detail::Verdict).unwrap();
+    let run = run(&node, &recipe, Detail::Verdict).unwrap();
     assert_eq!(run.verdict.findings, []);
-    let counts = measures.unwrap().tally(None).counts;
+    let counts = run.measures.unwrap().tally(None).counts;
     let [fresh, stale] = ["fresh", "stale"].map(|name| {
         counts.iter().filter(|((known, _), _)| known == name).map(|(_, it)| it).sum::<u64>()
     });

@@ -6,7 +6,7 @@ use splitbrain_checkers::show::visible::count;
 const MANY_PERCENT: u64 = 50;
 
 /// The requests of a run, whatever their outcome.
-#[derive(Clone, Copy, Default, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Requests {
     /// The number of requests that were sent; zero if it is not known.
     pub sent: u64,

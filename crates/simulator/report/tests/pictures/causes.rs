@@ -1,7 +1,7 @@
 //! Causes that leave no event of their own, or only an ordinary one: the story must name them.
 
 use splitbrain_core::{DropReason, EventId, EventKind, Finding, Verdict};
-use splitbrain_report::{Style, whole_story};
+use splitbrain_report::{Page, Style, whole_story};
 use splitbrain_sim::GONE;
 
 use super::golden::screen;
@@ -94,7 +94,7 @@ fn messages_to_a_node_that_never_restarts() {
         "{story}"
     );
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
-    let screen = screen(&world, &verdict).render(Style::PLAIN);
+    let screen = screen(&world, &verdict).render(Style::PLAIN, Page::STANDARD);
     assert!(screen.contains("faults  crash n2, without a restart  10ms –"), "{screen}");
     assert!(!screen.contains("messages lost") && !screen.contains("no fault"), "{screen}");
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use splitbrain_core::{EventId, EventKind, Finding, Verdict};
 use splitbrain_report::{
-    CAUSES, Colour, Counts, Frames, Glyphs, Latency, Metrics, Screen, Step, Story, Style, frames,
-    listing, svg, text, transcript,
+    CAUSES, Colour, Counts, Frames, Glyphs, Latency, Metrics, Page, Requests, Screen, Step, Story,
+    Style, frames, listing, svg, text, transcript,
 };
 
 use super::worlds::{self, World};
@@ -49,10 +49,12 @@ pub(crate) fn screen<'a>(world: &'a World, verdict: &'a Verdict) -> Screen<'a> {
             }),
             stable: None,
             idle: Some((412, Duration::from_secs(20))),
+            requests: Requests::default(),
             refusals: None,
         }),
         elapsed: Some(Duration::from_millis(310)),
         causes: CAUSES,
+        notes: &[],
         next: vec![
             step("splitbrain replay latest", "the same run again, with its whole trace"),
             step("splitbrain explain LIN-STALE-READ", "what it means, and what usually fixes it"),
@@ -64,7 +66,7 @@ fn pictures(name: &str, world: &World) {
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
     let evidence = world.evidence();
     let page = [
-        screen(world, &verdict).render(Style::PLAIN),
+        screen(world, &verdict).render(Style::PLAIN, Page::STANDARD),
         listing(&evidence, 30, Style::PLAIN),
         text(&evidence, 30, Style::PLAIN),
     ];
@@ -172,7 +174,8 @@ fn a_valid_and_an_unknown_verdict() {
     let mut unknown = screen(&world, &doubt);
     unknown.counts = Counts { worlds: 1, worlds_planned: 200, ..Counts::default() };
     unknown.metrics = None;
-    let page = [passed.render(Style::PLAIN), unknown.render(Style::PLAIN)];
+    let page =
+        [passed.render(Style::PLAIN, Page::STANDARD), unknown.render(Style::PLAIN, Page::STANDARD)];
     check("pass-and-doubt.txt", &page.join("\n"));
 }
 
@@ -181,12 +184,15 @@ fn in_ascii_and_in_colour() {
     let world = worlds::stale_read();
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
     let ascii = Style { colour: Colour::Never, glyphs: Glyphs::Ascii };
-    let page =
-        [screen(&world, &verdict).render(ascii), text(&world.evidence(), 30, ascii)].join("\n");
+    let page = [
+        screen(&world, &verdict).render(ascii, Page::STANDARD),
+        text(&world.evidence(), 30, ascii),
+    ]
+    .join("\n");
     assert!(page.is_ascii(), "{page}");
     check("stale-read-ascii.txt", &page);
     let ansi = Style { colour: Colour::Ansi, glyphs: Glyphs::Unicode };
-    let colourful = screen(&world, &verdict).render(ansi);
+    let colourful = screen(&world, &verdict).render(ansi, Page::STANDARD);
     check("stale-read-ansi.txt", &colourful.replace('\x1b', "␛"));
 }
 
@@ -203,7 +209,7 @@ fn a_screen_fits_a_terminal_of_any_width() {
         let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
         let screen = screen(world, &verdict);
         for columns in 40..=200 {
-            let text = screen.render_within(Style::PLAIN, columns);
+            let text = screen.render(Style::PLAIN, Page { columns, ..Page::STANDARD });
             let is_wide = |line: &&str| line.chars().count() > columns;
             assert_eq!(text.lines().find(is_wide), None, "{columns}:\n{text}");
             let words = |text: &str| text.split_whitespace().map(String::from).collect::<Vec<_>>();
@@ -213,7 +219,10 @@ fn a_screen_fits_a_terminal_of_any_width() {
                 assert!(is_whole, "{columns}: {} is broken:\n{text}", command.command);
             }
         }
-        assert_eq!(screen.render_within(Style::PLAIN, 200), screen.render(Style::PLAIN));
+        assert_eq!(
+            screen.render(Style::PLAIN, Page { columns: 200, ..Page::STANDARD }),
+            screen.render(Style::PLAIN, Page::STANDARD)
+        );
     }
 }
 

@@ -1,7 +1,7 @@
 //! Malicious texts and senseless traces: every picture stays valid and safe to print.
 
 use splitbrain_core::{Finding, OperationId, Verdict};
-use splitbrain_report::{Colour, Glyphs, Style, listing, svg, text, transcript};
+use splitbrain_report::{Colour, Glyphs, Page, Style, listing, svg, text, transcript};
 
 use super::golden::screen;
 use super::worlds::{self, World};
@@ -95,13 +95,13 @@ fn assert_is_text(text: &str) {
 fn assert_all(world: &World) {
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
     let evidence = world.evidence();
-    assert_fits(&screen(world, &verdict).render(Style::PLAIN), 24);
-    assert_fits(&screen(world, &verdict).render_whole(Style::PLAIN), 400);
+    assert_fits(&screen(world, &verdict).render(Style::PLAIN, Page::STANDARD), 24);
+    assert_fits(&screen(world, &verdict).render(Style::PLAIN, Page::WHOLE), 400);
     assert_fits(&listing(&evidence, 40, Style::PLAIN), 42);
     assert_fits(&transcript(&evidence, 40, Style::PLAIN), 40 * 4 + 2);
     assert_fits(&text(&evidence, 40, Style::PLAIN), 42);
     let ascii = Style { colour: Colour::Never, glyphs: Glyphs::Ascii };
-    let page = screen(world, &verdict).render(ascii) + &text(&evidence, 40, ascii);
+    let page = screen(world, &verdict).render(ascii, Page::STANDARD) + &text(&evidence, 40, ascii);
     assert_fits(&page, 24 + 42);
     assert!(page.is_ascii());
     let picture = svg(&evidence);

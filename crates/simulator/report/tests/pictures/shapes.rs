@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use splitbrain_core::{EventId, EventKind, Finding, Rng, Verdict};
 use splitbrain_report::{
-    Evidence, Glyphs, StepShapes, Style, all_shapes, differing_shapes, listing, steps, svg,
+    Evidence, Glyphs, Page, StepShapes, Style, all_shapes, differing_shapes, listing, steps, svg,
     with_lies_marked,
 };
 
@@ -102,7 +102,10 @@ fn a_verdict_shows_the_logs_before_a_committed_entry_is_replaced() {
     let screen = screen(&world, &verdict);
     let (_, steps) = steps(&world.evidence(), 99, Style::PLAIN);
     let shapes = StepShapes::new(&world.evidence(), &steps);
-    let mut page = vec![screen.render(Style::PLAIN), screen.render_within(ASCII, 50)];
+    let mut page = vec![
+        screen.render(Style::PLAIN, Page::STANDARD),
+        screen.render(ASCII, Page { columns: 50, ..Page::STANDARD }),
+    ];
     let drawn = (0..steps.len()).map(|step| shapes.draw(step, 5, 80, Style::PLAIN));
     page.extend(drawn.filter(|text| text.contains('*')).skip(4));
     check("figure-8.txt", &page.join("\n"));
@@ -112,7 +115,7 @@ fn a_verdict_shows_the_logs_before_a_committed_entry_is_replaced() {
 fn every_kind_is_drawn() {
     let world = every_kind();
     let verdict = verdict_of(&world);
-    let screen = screen(&world, &verdict).render(Style::PLAIN);
+    let screen = screen(&world, &verdict).render(Style::PLAIN, Page::STANDARD);
     assert_fits(&screen, 23);
     let all = [Style::PLAIN, ASCII].map(|style| all_shapes(&world.evidence(), style));
     check("shapes.txt", &(screen + &all.concat()));
@@ -145,7 +148,7 @@ fn stories_and_listings_do_not_show_the_parts_of_states() {
         world.text(text);
     }
     let page = |world: &World| {
-        screen(world, &verdict_of(world)).render_whole(Style::PLAIN)
+        screen(world, &verdict_of(world)).render(Style::PLAIN, Page::WHOLE)
             + &listing(&world.evidence(), 99, Style::PLAIN)
             + &svg(&world.evidence())
     };
@@ -207,7 +210,7 @@ fn hostile_shapes_fit_and_are_safe_to_print() {
             show(&mut world, EventId(event), u16::try_from(rng.below(9)).unwrap(), name, &shape);
         }
         let (evidence, verdict) = (world.evidence(), verdict_of(&world));
-        assert_fits(&screen(&world, &verdict).render(Style::PLAIN), 24);
+        assert_fits(&screen(&world, &verdict).render(Style::PLAIN, Page::STANDARD), 24);
         assert_fits(&differing_shapes(&evidence, 9, Style::PLAIN), 9);
         let all = all_shapes(&evidence, ASCII);
         assert!(all.is_ascii());

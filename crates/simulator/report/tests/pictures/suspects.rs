@@ -2,7 +2,7 @@
 
 use splitbrain_core::workload::Fact;
 use splitbrain_core::{EventId, EventKind, Finding, Verdict};
-use splitbrain_report::{Story, Style};
+use splitbrain_report::{Page, Story, Style};
 
 use super::causes::{change, crash, told};
 use super::golden::screen;
@@ -31,7 +31,8 @@ fn failed(mut world: World, handler: EventId, id: &'static str) -> String {
     let event = world.event(now(&world), lane, Some(handler), EventKind::Violated { text });
     world.findings.push(Finding::new(id, "a rule is broken").events([event]));
     let verdict = Verdict { findings: world.findings.clone(), ..Verdict::default() };
-    Vec::from_iter(screen(&world, &verdict).render(Style::PLAIN).split_whitespace()).join(" ")
+    Vec::from_iter(screen(&world, &verdict).render(Style::PLAIN, Page::STANDARD).split_whitespace())
+        .join(" ")
 }
 
 /// n2 has followed n1 up to term 5.

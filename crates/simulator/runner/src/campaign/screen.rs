@@ -30,8 +30,8 @@ pub(super) fn screen(union: &Union, session: &Session, elapsed: Duration) -> Str
         undecided: (tally.undecided, why),
         metrics: tally.metrics.clone(),
         digest: tally.digest,
-        failure: None,
         elapsed,
+        ..Report::default()
     };
     session.screen(&report, None)
 }

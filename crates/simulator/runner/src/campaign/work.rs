@@ -12,7 +12,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use splitbrain_core::{Fingerprint, Validity};
-use splitbrain_search::{Control, Plan, Progress, campaign_with_health_check};
+use splitbrain_search::{CampaignOptions, Control, Plan, Progress, campaign};
 use splitbrain_sim::{Detail, RecipeError, Subject, run};
 
 use super::result_file::{Campaign, Content};
@@ -128,7 +128,8 @@ impl Work<'_> {
     fn first(&self, seed: u64) -> Result<Option<Tally>, RecipeError> {
         let plan = Plan { seeds: seed..seed + 1, threads: 1, ..self.plan.clone() };
         let control = Control { progress: &|_| (), stop: self.stop };
-        let report = campaign_with_health_check(self.subject, &plan, control)?;
+        let options = CampaignOptions { has_health_check: true, ..CampaignOptions::default() };
+        let report = campaign(self.subject, &plan, options, control)?;
         let failed = report.failure.as_ref().map(|failure| &failure.finding);
         let undecided = report.undecided.1.filter(|_| report.undecided.0 > 0);
         let tally = Tally::of(seed, report.digest, report.metrics, failed, undecided);

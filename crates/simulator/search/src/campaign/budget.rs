@@ -8,10 +8,11 @@ use splitbrain_sim::Metrics;
 
 /// The work of a search. The seeds of its plan run in any case; the following ones run until the
 /// budget is spent.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub enum Budget {
     /// No further seeds run.
+    #[default]
     Seeds,
     /// This number of events. The same clusters run on every machine.
     Events(u64),

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use splitbrain_core::{Fingerprint, Validity};
 use splitbrain_sim::measures::{Measures, Pool};
-use splitbrain_sim::{Detail, Metrics, Recipe, RecipeError, Run, Subject, Variety, run_observed};
+use splitbrain_sim::{Detail, Metrics, Recipe, RecipeError, Run, Subject, Variety, run};
 
 use super::budget::Budget;
 use super::claim::claim;
@@ -35,7 +35,7 @@ pub(super) struct Chunk {
     pub(super) failed: Option<(u64, Run)>,
     pub(super) effects: Effects,
     /// The run of the plan's first seed, if it has a deployment.
-    pub(super) first: Option<(Run, Measures)>,
+    pub(super) first: Option<Run>,
 }
 
 impl Chunk {
@@ -194,18 +194,18 @@ impl Work<'_> {
         let mut chunk = Chunk::default();
         for seed in seeds.take_while(|seed| self.must_run(*seed, shared)) {
             let recipe = (self.draw)(seed);
-            let (run, measures, observed) = run_observed(subject, &recipe, detail)?;
+            let mut run = run(subject, &recipe, detail)?;
             if run.is_cut_off() {
                 break;
             }
-            chunk.effects.add(Effects::of(subject, &recipe, (&run, measures.as_ref(), observed)));
-            if let Some(measures) = measures {
+            chunk.effects.add(Effects::of(subject, &recipe, &mut run));
+            if let Some(measures) = &run.measures {
                 let measured = subject.declared().and_then(|it| it.measured);
                 if plan.variety != Variety::Mixed || measured.is_none_or(|(end, _)| seed < end) {
-                    chunk.measure(subject, &recipe, &measures);
+                    chunk.measure(subject, &recipe, measures);
                 }
                 if seed == plan.seeds.start {
-                    chunk.first = Some((run.clone(), measures));
+                    chunk.first = Some(run.clone());
                 }
             }
             chunk.add(seed, run);

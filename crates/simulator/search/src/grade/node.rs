@@ -22,10 +22,10 @@ use splitbrain_report::Costs;
 use splitbrain_report::chart::Chart;
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::{Measure, Reading};
-use splitbrain_sim::{Deployed, Detail, FaultPlan, Subject, Variety, run_measured};
+use splitbrain_sim::{Deployed, Detail, FaultPlan, Subject, Variety, run};
 
 use super::{Attempts, Clusters, Graded, Grader, Proof, Runs, Standing};
-use crate::campaign::{Control, Plan, Progress, Report, campaign_measured};
+use crate::campaign::{CampaignOptions, Control, Plan, Progress, Report, campaign};
 use crate::terminal::session_error::SessionError;
 use missed::Missed;
 use prove::Prover;
@@ -195,8 +195,8 @@ impl<'a> Grading<'a> {
 
     fn run(&self, clusters: &'a Clusters) -> Result<Tried<'a>, GradeError> {
         let (subject, plan) = self.campaign(clusters);
-        let (report, pools) = campaign_measured(&subject, &plan, self.control)?;
-        let readings = readings::of(clusters, self.node.subject, &report.metrics, &pools);
+        let report = campaign(&subject, &plan, CampaignOptions::default(), self.control)?;
+        let readings = readings::of(clusters, self.node.subject, &report);
         Ok(Tried { clusters, report, readings })
     }
 
@@ -207,7 +207,7 @@ impl<'a> Grading<'a> {
         let seed = reading.cluster().filter(|_| tried.standing() == Standing::Won)?;
         let (subject, plan) = self.campaign(tried.clusters);
         let recipe = plan.recipe(&subject, seed);
-        let measures = run_measured(&subject, &recipe, Detail::Verdict).ok()?.1?;
+        let measures = run(&subject, &recipe, Detail::Verdict).ok()?.measures?;
         Some(Chart::limited(&measures, None, &recipe.deployment.as_ref()?.limits))
     }
 

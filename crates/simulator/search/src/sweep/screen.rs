@@ -10,7 +10,7 @@ use splitbrain_report::{COLUMNS, Ink, Line, Step, Style, next_lines, write};
 use splitbrain_sim::measures::{Amount, Measure};
 
 use super::{Point, Sweep};
-use crate::measured::{figures, share};
+use crate::campaign::{figures, share};
 
 /// The table stands below the bars of the chart: the column of the first bar, and their width.
 const TABLE: (usize, usize) = (20, 6);

@@ -19,8 +19,7 @@ use splitbrain_report::{
 };
 use splitbrain_sim::{Effort, Recipe, Run, Subject, run_with_states};
 
-use crate::campaign::is_under_load;
-use crate::measured::Measured;
+use crate::campaign::{Report, is_under_load};
 use crate::terminal::session_error::SessionError;
 
 /// The folder that holds all runs, relative to the folder where the program was started.
@@ -267,8 +266,8 @@ const REQUESTS_COUNT: u32 = 12;
 /// When the recipe cannot be run, or a file cannot be written.
 pub fn rerun(subject: &dyn Subject, recipe: &Recipe, folder: &Path) -> Result<Run, SessionError> {
     if is_under_load(recipe) {
-        let measured = Measured::replay(subject, recipe.clone(), Effort::NONE)?;
-        if let Some((run, chart)) = measured.traced(subject)?.zip(measured.chart()) {
+        let report = Report::replay(subject, recipe.clone(), Effort::NONE)?;
+        if let Some((run, chart)) = report.traced(subject)?.zip(report.chart()) {
             write_run(folder, recipe, &run)?;
             write_chart(folder, &chart)?;
             return Ok(run);

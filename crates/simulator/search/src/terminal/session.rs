@@ -18,15 +18,13 @@ use splitbrain_checkers::show::visible::{count, plural};
 use splitbrain_core::account::Account;
 use splitbrain_core::{Trace, Validity, Verdict, remark};
 use splitbrain_report::{
-    CAUSES, COLUMNS, Colour, Counts, Evidence, Glyphs, Latency, Metrics, ROWS, Requests, Screen,
-    Step, Style, all_shapes, evidence, same_as_text, transcript, with_lies_marked, write_within,
+    CAUSES, Colour, Counts, Evidence, Glyphs, Latency, Metrics, Page, Requests, Screen, Step,
+    Style, all_shapes, evidence, same_as_text, transcript, with_lies_marked,
 };
 use splitbrain_sim::{Effort, Histogram, Recipe, Subject};
 
-use crate::account::Asked;
-use crate::campaign::{Budget, Control, Failure, Plan, Progress, Report, campaign, describe};
+use crate::campaign::{CampaignOptions, Control, Failure, Plan, Progress, Report, campaign};
 use crate::coverage::Coverage;
-use crate::measured::Measured;
 use crate::terminal::runs::{self, Keep};
 use crate::terminal::session_error::SessionError;
 
@@ -39,6 +37,8 @@ pub struct Session {
     pub json: bool,
     /// Whether progress is shown.
     pub progress: bool,
+    /// Whether a search also reports the [`Coverage`] of its runs up to the first failure.
+    pub coverage: bool,
     /// The folder in which runs are kept.
     pub runs: PathBuf,
     /// The command that replays a run; `{}` stands for the run's number.
@@ -66,6 +66,7 @@ impl Session {
             },
             json,
             progress: io::stderr().is_terminal() && !dumb,
+            coverage: false,
             runs: runs::RUNS.into(),
             replay: "splitbrain replay {}".into(),
             harder: String::new(),
@@ -79,6 +80,7 @@ impl Session {
             style,
             json: false,
             progress: false,
+            coverage: false,
             runs: runs::RUNS.into(),
             replay: String::new(),
             harder: String::new(),
@@ -86,120 +88,50 @@ impl Session {
         }
     }
 
-    /// Runs a search with a health check at the end of each cluster, reports its verdict, and keeps
-    /// the run if it failed, or if it was under load.
+    /// Runs a search, shows its progress and prints its verdict. Keeps the run if it failed, or if
+    /// it was under load, and returns its folder along with the report.
     ///
     /// # Errors
-    /// When the program cannot run in these clusters.
+    /// When the program cannot run in these clusters, or the verdict cannot be written.
     pub fn run(
         &self,
         subject: &dyn Subject,
         plan: &Plan,
+        options: CampaignOptions<'_>,
         stop: &AtomicBool,
-    ) -> Result<Report, SessionError> {
-        self.run_within(subject, plan, Budget::Seeds, false, stop)
-    }
-
-    /// Does the same as [`run`](Self::run), and also reports the [`Coverage`] of the clusters up to
-    /// the first failure.
-    ///
-    /// # Errors
-    /// When the program cannot run in these clusters.
-    pub fn run_with_coverage(
-        &self,
-        subject: &dyn Subject,
-        plan: &Plan,
-        stop: &AtomicBool,
-    ) -> Result<Report, SessionError> {
-        self.run_within(subject, plan, Budget::Seeds, true, stop)
-    }
-
-    /// Does the same as one of these two, and goes on until the budget is spent.
-    ///
-    /// # Errors
-    /// When the program cannot run in these clusters.
-    pub fn run_within(
-        &self,
-        subject: &dyn Subject,
-        plan: &Plan,
-        budget: Budget,
-        has_coverage: bool,
-        stop: &AtomicBool,
-    ) -> Result<Report, SessionError> {
-        self.run_as_asked(subject, plan, (budget, &Asked::default()), has_coverage, stop)
-    }
-
-    /// Does the same. The verdict names what was asked for and had no effect.
-    ///
-    /// # Errors
-    /// When the program cannot run in these clusters.
-    pub fn run_as_asked(
-        &self,
-        subject: &dyn Subject,
-        plan: &Plan,
-        asked: (Budget, &Asked),
-        has_coverage: bool,
-        stop: &AtomicBool,
-    ) -> Result<Report, SessionError> {
+    ) -> Result<(Report, Option<PathBuf>), SessionError> {
         let meter = Meter::new(self.progress);
         let control = Control { progress: &|progress| meter.show(progress), stop };
-        let measured = Measured::campaign_as_asked(subject, plan, asked, control)?;
-        let seeds = plan.seeds.start..plan.seeds.start + measured.report().worlds;
+        let report = campaign(subject, plan, options, control)?;
+
+        let seeds = plan.seeds.start..plan.seeds.start + report.worlds;
         let covered = || Coverage::measure(subject, &Plan { seeds, ..plan.clone() }, control);
-        let coverage = has_coverage.then(covered).transpose()?;
+        let coverage = self.coverage.then(covered).transpose()?;
         meter.clear();
-        self.tell_with(&measured, Some(subject), coverage.as_ref())?;
-        Ok(measured.into_report())
+
+        let folder = self.tell(&report, subject, coverage.as_ref())?;
+        Ok((report, folder))
     }
 
-    /// Runs a search and shows its progress.
+    /// Prints the verdict of a search, and keeps the run that failed or that its chart shows.
+    /// Returns the folder of that run. If the run cannot be kept, a line below the verdict says so.
     ///
     /// # Errors
-    /// When the program cannot run in these clusters.
-    pub fn campaign(
+    /// When the verdict cannot be written.
+    pub fn tell(
         &self,
+        report: &Report,
         subject: &dyn Subject,
-        plan: &Plan,
-        stop: &AtomicBool,
-    ) -> Result<Report, SessionError> {
-        let meter = Meter::new(self.progress);
-        let progress = |progress: Progress| meter.show(progress);
-        let report = campaign(subject, plan, Control { progress: &progress, stop })?;
-        meter.clear();
-        Ok(report)
-    }
-
-    /// Prints the verdict of a search, and keeps the run if it failed. Returns the folder of that
-    /// run. If the run cannot be kept, a line below the verdict says so.
-    ///
-    /// # Errors
-    /// When the verdict cannot be written.
-    pub fn tell(&self, report: &Report) -> Result<Option<PathBuf>, SessionError> {
-        self.tell_with(&report.clone().into(), None, None)
-    }
-
-    /// Does the same for a verdict with its account.
-    ///
-    /// # Errors
-    /// When the verdict cannot be written.
-    pub fn tell_measured(&self, measured: &Measured) -> Result<Option<PathBuf>, SessionError> {
-        self.tell_with(measured, None, None)
-    }
-
-    fn tell_with(
-        &self,
-        measured: &Measured,
-        subject: Option<&dyn Subject>,
         coverage: Option<&Coverage>,
     ) -> Result<Option<PathBuf>, SessionError> {
-        let (folder, note) = match self.keep_measured(measured, subject) {
+        let (folder, note) = match self.keep(report, subject) {
             Ok(folder) => (folder, String::new()),
             Err(why) => (None, runs::not_kept(&why)),
         };
-        let mut screen = self.measured_screen(measured, folder.as_deref()) + &note;
+        let mut screen = self.screen(report, folder.as_deref()) + &note;
         screen.extend(coverage.map(|coverage| coverage.table(self.style)));
         if self.json {
-            let mut value = measured.describe();
+            let mut value = report.describe();
             if let Some(coverage) = coverage {
                 value["coverage"] = coverage.describe();
             }
@@ -212,30 +144,13 @@ impl Session {
         Ok(folder)
     }
 
-    /// Runs one recipe again, and shrinks it if `effort` allows that. Prints nothing.
-    ///
-    /// # Errors
-    /// When the recipe cannot be run.
-    pub fn replay(
-        &self,
-        subject: &dyn Subject,
-        recipe: Recipe,
-        effort: Effort,
-    ) -> Result<Report, SessionError> {
-        Ok(Measured::replay(subject, recipe, effort)?.into_report())
-    }
-
-    pub(crate) fn keep(&self, report: &Report, failure: &Failure) -> io::Result<PathBuf> {
-        self.keep_as(report, failure, &format!("{:#}\n", describe(report)))
-    }
-
-    fn keep_as(&self, report: &Report, failure: &Failure, verdict: &str) -> io::Result<PathBuf> {
+    pub(crate) fn keep_failure(&self, report: &Report, failure: &Failure) -> io::Result<PathBuf> {
         let (recipe, run) = failure.smallest();
         let (text, found) = (recipe.to_json(), failure.recipe.to_json());
         let keep = Keep {
             recipe: Some(&text),
             recipe_found: failure.shrunk.is_some().then_some(found.as_str()),
-            verdict,
+            verdict: &format!("{:#}\n", report.describe()),
             history: run.history.as_deref(),
             evidence: run.trace.as_ref().map(|trace| evidence(trace, &run.verdict, recipe)),
         };
@@ -256,16 +171,15 @@ impl Session {
         events: usize,
         kept: Option<&Path>,
     ) -> Result<Report, SessionError> {
-        let measured = Measured::replay(subject, recipe.clone(), effort)?;
+        let report = Report::replay(subject, recipe.clone(), effort)?;
         if self.json {
-            write_out(&format!("{:#}\n", measured.describe()))?;
-            return Ok(measured.into_report());
+            write_out(&format!("{:#}\n", report.describe()))?;
+            return Ok(report);
         }
-        if measured.is_charted() {
-            self.retell_charted(&measured, subject, events, kept)?;
-            return Ok(measured.into_report());
+        if report.is_charted() {
+            self.retell_charted(&report, subject, events, kept)?;
+            return Ok(report);
         }
-        let report = measured.into_report();
         let run = match &report.failure {
             Some(failure) => failure.smallest().1.clone(),
             None => splitbrain_sim::run_with_states(subject, recipe)?,
@@ -285,25 +199,14 @@ impl Session {
         Ok(report)
     }
 
-    /// The verdict as one screen of text.
-    pub fn screen(&self, report: &Report, folder: Option<&Path>) -> String {
-        self.render(report, &Account::default(), folder, Some(ROWS))
-    }
-
     /// The verdict with the whole story, which may be longer than a screen.
     pub fn whole_screen(&self, report: &Report, folder: Option<&Path>) -> String {
-        self.render(report, &Account::default(), folder, None)
+        self.render(report, folder, Page::WHOLE)
     }
 
-    fn render(
-        &self,
-        report: &Report,
-        account: &Account,
-        folder: Option<&Path>,
-        rows: Option<usize>,
-    ) -> String {
+    fn render(&self, report: &Report, folder: Option<&Path>, page: Page) -> String {
         let nothing = Trace::default();
-        let Report { worlds, wanted, .. } = *report;
+        let Report { worlds, wanted, ref account, .. } = *report;
         let stopped = (worlds < wanted)
             .then(|| format!("stopped after {} of {}", count(worlds), plural(wanted, "run")));
         let mut undecided = Verdict {
@@ -347,9 +250,10 @@ impl Session {
             metrics: Some(measured(&report.metrics, report.failure.is_none().then_some(account))),
             elapsed: Some(report.elapsed),
             causes: CAUSES,
+            notes: &[],
             next,
         };
-        write_within(screen.lines(COLUMNS, rows, requests(&report.metrics)), self.style, COLUMNS)
+        screen.render(self.style, page)
     }
 
     fn steps(&self, id: &str, folder: Option<&Path>) -> Vec<Step> {
@@ -402,10 +306,6 @@ pub(crate) fn counts_of(report: &Report) -> Counts {
     counts
 }
 
-const fn requests(metrics: &splitbrain_sim::Metrics) -> Requests {
-    Requests { sent: metrics.operations, succeeded: metrics.ok, unsent: metrics.unsent() }
-}
-
 fn measured(metrics: &splitbrain_sim::Metrics, account: Option<&Account>) -> Metrics {
     /// Faults cause some errors. One that more of the requests get is worth a line.
     const PERCENT_MIN: u64 = 20;
@@ -423,6 +323,8 @@ fn measured(metrics: &splitbrain_sim::Metrics, account: Option<&Account>) -> Met
             max: spans.max(),
         })
     };
+    let requests =
+        Requests { sent: metrics.operations, succeeded: metrics.ok, unsent: metrics.unsent() };
     Metrics {
         operations: metrics.ok,
         writes: metrics.written,
@@ -432,7 +334,8 @@ fn measured(metrics: &splitbrain_sim::Metrics, account: Option<&Account>) -> Met
         latency: quantiles(&metrics.latency),
         stable: quantiles(&metrics.spread),
         idle: Some((metrics.idle_messages, Duration::from_nanos(metrics.idle_node_ns))),
-        refusals: requests(metrics).many_unsent().or(error),
+        requests,
+        refusals: requests.many_unsent().or(error),
     }
 }
 

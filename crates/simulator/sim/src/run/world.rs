@@ -128,6 +128,10 @@ pub struct Run {
     pub trace: Option<Trace>,
     /// The text of the history file, if [`Detail`] asks for it.
     pub history: Option<String>,
+    /// What was measured over time, if the recipe has a deployment.
+    pub measures: Option<Measures>,
+    /// Which faults took effect, and what else shows whether the run tested anything.
+    pub observed: Observed,
 }
 
 impl Run {
@@ -143,30 +147,6 @@ impl Run {
 /// When the program cannot run the recipe, or the recipe is for another workload.
 pub fn run(subject: &dyn Subject, recipe: &Recipe, detail: Detail) -> Result<Run, RecipeError> {
     run_once(subject, recipe, detail).map(|(end, _)| end.run)
-}
-
-/// The same with what was measured over time, if the recipe has a deployment.
-///
-/// # Errors
-/// When the program cannot run the recipe, or the recipe is for another workload.
-pub fn run_measured(
-    subject: &dyn Subject,
-    recipe: &Recipe,
-    detail: Detail,
-) -> Result<(Run, Option<Measures>), RecipeError> {
-    run_observed(subject, recipe, detail).map(|(run, measures, _)| (run, measures))
-}
-
-/// The same with what else the run shows.
-///
-/// # Errors
-/// When the program cannot run the recipe, or the recipe is for another workload.
-pub fn run_observed(
-    subject: &dyn Subject,
-    recipe: &Recipe,
-    detail: Detail,
-) -> Result<(Run, Option<Measures>, Observed), RecipeError> {
-    run_once(subject, recipe, detail).map(|(end, _)| (end.run, end.measures, end.observed))
 }
 
 /// The measures of a recipe with a deployment, and what the simulator itself has found, such as a
@@ -203,8 +183,6 @@ pub fn run_with_states(subject: &dyn Subject, recipe: &Recipe) -> Result<Run, Re
 /// All that is known at the end of a run.
 struct End {
     run: Run,
-    measures: Option<Measures>,
-    observed: Observed,
     /// The operation with the wrong answer.
     wrong: Option<Wrong>,
 }
@@ -603,8 +581,9 @@ impl<'a> World<'a> {
         let operations = u32::try_from(self.operations.len()).unwrap_or(u32::MAX);
         let history = self.recorder.keeps_messages().then(|| self.cluster.operations().write());
         let trace = self.recorder.finish(&*self.cluster, operations);
-        let run = Run { verdict, metrics: self.metrics, digest, trace, history };
-        End { run, measures, observed, wrong }
+        let run =
+            Run { verdict, metrics: self.metrics, digest, trace, history, measures, observed };
+        End { run, wrong }
     }
 }
 

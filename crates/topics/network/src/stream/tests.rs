@@ -3,7 +3,7 @@
 use splitbrain::load::{Both, Deployment};
 use splitbrain::{Config, ErrorCode, History, Judge, NodeId, Time, ms};
 use splitbrain_core::{Operation, Outcome, ProcessId, Stamp};
-use splitbrain_sim::{Detail, Latency, Links, Variety, draw_deployed, run_measured};
+use splitbrain_sim::{Detail, Latency, Links, Variety, draw_deployed, run};
 
 use super::api::{Receipt, Truth};
 use super::*;
@@ -99,9 +99,9 @@ fn reno_follows_the_square_root_law() {
         let links = Links::perfect(Latency::Constant(0));
         let config = Config { links, ..Config::standard().calm() };
         let recipe = draw_deployed(&node, &deployment, Variety::None, &config, 0).unwrap();
-        let (run, measures) = run_measured(&node, &recipe, Detail::Verdict).unwrap();
+        let run = run(&node, &recipe, Detail::Verdict).unwrap();
         assert_eq!(run.verdict.findings, []);
-        let ours = measures.unwrap().tally(Some("steady")).goodput * 100 / ROUND_TRIPS;
+        let ours = run.measures.unwrap().tally(Some("steady")).goodput * 100 / ROUND_TRIPS;
         println!("{loss} of 1,000 lost: {ours} packets in 100 round trips, {expected} expected");
         assert!(ours.abs_diff(expected) <= expected / 5);
     }

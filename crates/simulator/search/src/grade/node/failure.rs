@@ -50,7 +50,7 @@ impl<'a> Grading<'a> {
 
     fn tell_report(&self, report: &Report, graded: &mut Graded) {
         let Some(failure) = &report.failure else { return };
-        let kept = self.session().map(|session| session.keep(report, failure));
+        let kept = self.session().map(|session| session.keep_failure(report, failure));
         let (recipe, run) = failure.smallest();
         let nothing = Trace::default();
         let trace = run.trace.as_ref().unwrap_or(&nothing);

@@ -12,7 +12,7 @@ use splitbrain_core::{NodeId, Validity};
 use splitbrain_report::chart::Chart;
 use splitbrain_report::{Ink, Line};
 use splitbrain_sim::measures::{LIMIT_MISSED, Limit, Measure, Measures, Reading};
-use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Subject, run_measured};
+use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Subject, run};
 
 use crate::campaign::{Failure, Plan, Report, shrink_failure};
 use crate::grade::Clusters;
@@ -43,9 +43,8 @@ impl Missed {
     ) -> Result<Option<Self>, RecipeError> {
         let Some(seed) = reading.cluster() else { return Ok(None) };
         let recipe = requiring(plan.recipe(subject, seed), &reading.limit);
-        let (run, Some(measures)) = run_measured(subject, &recipe, Detail::Verdict)? else {
-            return Ok(None);
-        };
+        let mut run = run(subject, &recipe, Detail::Verdict)?;
+        let Some(measures) = run.measures.take() else { return Ok(None) };
         let deployment = recipe.deployment.as_ref().map(|it| it.name.clone()).unwrap_or_default();
         let limits = recipe.deployment.as_ref().map_or(&[][..], |it| &it.limits);
         // A ratio is no limit of this cluster, so the chart has no line for it.
@@ -110,7 +109,7 @@ impl Missed {
     pub(super) fn keep(&self, session: &Session, report: &Report) -> Option<io::Result<PathBuf>> {
         let failure = self.failure.as_ref()?;
         let report = Report { failure: Some(failure.clone()), ..report.clone() };
-        let folder = session.keep(&report, failure);
+        let folder = session.keep_failure(&report, failure);
         Some(folder.and_then(|folder| runs::write_chart(&folder, &self.chart).map(|()| folder)))
     }
 }

@@ -1,23 +1,19 @@
 //! The values of all limits of some clusters.
 
-use splitbrain_sim::measures::{Amount, Limit, Measure, Pool, Reading};
-use splitbrain_sim::{Metrics, Subject};
+use splitbrain_sim::Subject;
+use splitbrain_sim::measures::{Amount, Limit, Measure, Reading};
 
+use crate::campaign::Report;
 use crate::grade::Clusters;
 
 /// The readings in the order of [`Clusters::all_limits`]. An estimated size counts as not measured.
-pub(super) fn of(
-    clusters: &Clusters,
-    node: &dyn Subject,
-    metrics: &Metrics,
-    pools: &[Pool],
-) -> Vec<Reading> {
+pub(super) fn of(clusters: &Clusters, node: &dyn Subject, report: &Report) -> Vec<Reading> {
     let cost = |limit: &Limit| {
         let is_estimate = limit.measure == Measure::BytesPerMessage && node.estimates_sizes();
-        Reading::new(limit, limit.measure.of(metrics).filter(|_| !is_estimate))
+        Reading::new(limit, limit.measure.of(&report.metrics).filter(|_| !is_estimate))
     };
     let mut all = Vec::from_iter(clusters.limits.iter().filter(|it| it.is_cost()).map(cost));
-    for (deployment, pool) in clusters.deployments.iter().zip(pools) {
+    for (deployment, (_, pool)) in clusters.deployments.iter().zip(&report.pools) {
         let readings = pool.readings();
         all.extend(deployment.limits.iter().enumerate().map(|(at, limit)| {
             let found = readings.get(at);

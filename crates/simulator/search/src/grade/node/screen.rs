@@ -9,7 +9,9 @@ use std::time::Duration;
 use splitbrain_checkers::show::visible::{plural, span, width, wrapped};
 use splitbrain_core::{SharedSort, Validity, Verdict};
 use splitbrain_report::chart::Chart;
-use splitbrain_report::{Costs, Counts, Evidence, Ink, Line, Screen, page_width, write_within};
+use splitbrain_report::{
+    Costs, Counts, Evidence, Ink, Line, Page, Screen, page_width, write_within,
+};
 use splitbrain_sim::measures::{Measure, Reading};
 
 use super::missed::Missed;
@@ -44,10 +46,11 @@ pub(super) fn failed(grader: &Grader<'_>, failed: &Failed<'_>, graded: &Graded) 
         elapsed: (!failed.elapsed.is_zero()).then_some(failed.elapsed),
         // The medals and the keys need room below, so three events may have to be enough.
         causes: 3,
+        notes: &[],
         next: Vec::new(),
     };
     let columns = page_width(learner.columns);
-    screen.render_in(style, columns, Some(ROWS - 1))
+    screen.render(style, Page { columns, rows: Some(ROWS - 1) })
         + &write_within([in_brief(exercise, graded, columns)], style, columns)
 }
 

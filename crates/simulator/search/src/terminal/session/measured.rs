@@ -4,11 +4,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use splitbrain_checkers::show::visible::clock;
-use splitbrain_report::{ROWS, Step, evidence, transcript, write};
+use splitbrain_report::{Page, Step, evidence, transcript, write};
 use splitbrain_sim::Subject;
 
 use super::{Session, write_out};
-use crate::measured::Measured;
+use crate::campaign::Report;
 use crate::terminal::runs::{self, Keep};
 use crate::terminal::session_error::SessionError;
 
@@ -18,15 +18,14 @@ const LIMITS_MAX: usize = 8;
 impl Session {
     /// The verdict as one screen of text. It has a chart if the clusters are under load or miss a
     /// limit, unless a story explains their failure.
-    pub fn measured_screen(&self, measured: &Measured, folder: Option<&Path>) -> String {
-        let report = measured.report();
-        if !measured.is_charted() {
-            let limits = measured.limits(if report.failure.is_some() { 0 } else { LIMITS_MAX });
+    pub fn screen(&self, report: &Report, folder: Option<&Path>) -> String {
+        if !report.is_charted() {
+            let has_limits = report.shown.is_some() && report.failure.is_none();
+            let limits = report.limits(if has_limits { LIMITS_MAX } else { 0 });
             // The harder searchs have no deployments.
-            let harder = if measured.shown.is_some() { "" } else { &self.harder };
+            let harder = if report.shown.is_some() { "" } else { &self.harder };
             let session = Self { harder: harder.into(), ..self.clone() };
-            return session.render(report, &measured.account, folder, Some(ROWS))
-                + &write(limits, self.style);
+            return session.render(report, folder, Page::STANDARD) + &write(limits, self.style);
         }
         let step = |command: String, what: &str| Step { command, what: what.into() };
         let picture = folder.map(|folder| runs::short(folder).join(runs::CHART_PICTURE));
@@ -36,32 +35,28 @@ impl Session {
             None if self.harder.is_empty() => None,
             None => Some(step(self.harder.replace("{}", "--sweep"), "find the capacity")),
         };
-        write(measured.lines(&Vec::from_iter(picture.into_iter().chain(further))), self.style)
+        write(report.lines(&Vec::from_iter(picture.into_iter().chain(further))), self.style)
     }
 
     /// Keeps the run that has failed, or that the chart shows. Returns its folder.
-    pub(super) fn keep_measured(
+    pub(super) fn keep(
         &self,
-        measured: &Measured,
-        subject: Option<&dyn Subject>,
+        report: &Report,
+        subject: &dyn Subject,
     ) -> io::Result<Option<PathBuf>> {
-        let report = measured.report();
-        let passed = match (&report.failure, subject) {
-            (None, Some(subject)) if measured.is_charted() => {
-                measured.traced(subject).map_err(io::Error::other)?
-            }
+        let passed = match &report.failure {
+            None if report.is_charted() => report.traced(subject).map_err(io::Error::other)?,
             _ => None,
         };
-        let verdict = format!("{:#}\n", measured.describe());
-        let folder = match (&report.failure, passed.as_ref().zip(measured.shown.as_ref())) {
-            (Some(failure), _) => self.keep_as(report, failure, &verdict)?,
+        let folder = match (&report.failure, passed.as_ref().zip(report.shown.as_ref())) {
+            (Some(failure), _) => self.keep_failure(report, failure)?,
             (None, None) => return Ok(None),
             (None, Some((run, shown))) => {
                 let recipe = &shown.recipe;
                 let keep = Keep {
                     recipe: Some(&recipe.to_json()),
                     recipe_found: None,
-                    verdict: &verdict,
+                    verdict: &format!("{:#}\n", report.describe()),
                     history: run.history.as_deref(),
                     evidence: run.trace.as_ref().map(|it| evidence(it, &run.verdict, recipe)),
                 };
@@ -70,7 +65,7 @@ impl Session {
         };
         // A shrunk run is not the run of the chart.
         let is_shrunk = report.failure.as_ref().is_some_and(|failure| failure.shrunk.is_some());
-        if let Some(chart) = measured.chart().filter(|_| !is_shrunk) {
+        if let Some(chart) = report.chart().filter(|_| !is_shrunk) {
             runs::write_chart(&folder, &chart)?;
         }
         Ok(Some(folder))
@@ -79,12 +74,12 @@ impl Session {
     /// Prints at most so many of the first events, and the verdict with its chart.
     pub(super) fn retell_charted(
         &self,
-        measured: &Measured,
+        report: &Report,
         subject: &dyn Subject,
         events: usize,
         kept: Option<&Path>,
     ) -> Result<(), SessionError> {
-        if let Some((run, shown)) = measured.traced(subject)?.zip(measured.shown.as_ref())
+        if let Some((run, shown)) = report.traced(subject)?.zip(report.shown.as_ref())
             && let Some(trace) = &run.trace
         {
             let evidence = evidence(trace, &run.verdict, &shown.recipe);
@@ -96,6 +91,6 @@ impl Session {
             write_out(&(cut.unwrap_or_default() + "\n"))?;
         }
         let kept = kept.filter(|folder| folder.join(runs::CHART_PICTURE).exists());
-        Ok(write_out(&self.measured_screen(measured, kept))?)
+        Ok(write_out(&self.screen(report, kept))?)
     }
 }

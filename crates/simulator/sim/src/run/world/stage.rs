@@ -18,7 +18,6 @@ use splitbrain_core::{
 use super::event_heap::Due;
 use super::states::States;
 use super::{Run, World, check, nanos};
-use crate::measures::Measures;
 use crate::run::recorder::Detail;
 use crate::run::recorder::NO_EVENT;
 use crate::run::subject::Subject;
@@ -50,8 +49,6 @@ pub struct Staged {
     pub recipe: Recipe,
     /// The run, with its trace.
     pub run: Run,
-    /// What was measured, if the run has a load.
-    pub measures: Option<Measures>,
     /// Under a load, the time of the first finding, if it has one.
     pub found_at: Option<Time>,
 }
@@ -75,7 +72,7 @@ pub fn staged(
     check(subject, &recipe)?;
     let played = |cluster| play(cluster, &recipe, staging, has_load);
     let (run, measures, found_at) = super::with_cluster(subject, &recipe, played)?;
-    Ok(Staged { recipe, run, measures, found_at })
+    Ok(Staged { recipe, run, found_at })
 }
 
 /// The run with the reader's moves, its measures, and the time of its first finding.
@@ -107,7 +104,7 @@ fn play(
     world.run_to_end();
     let (states, by_world) = (world.states.take(), world.found_at);
     let ends: Vec<u64> = world.operations.iter().map(|it| it.ended.unwrap_or(it.begun)).collect();
-    let super::End { mut run, measures, .. } = world.finish();
+    let mut run = world.finish().run;
     if let (Some(states), Some(trace)) = (states, &mut run.trace) {
         states.write_to(trace);
     }

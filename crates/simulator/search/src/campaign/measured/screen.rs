@@ -9,14 +9,14 @@ use splitbrain_report::{COLUMNS, Ink, Line, Step, next_lines, no_error};
 use splitbrain_sim::measures::{Amount, Measure, Reading, Tally};
 
 use super::bottleneck::bottleneck;
-use super::{Measured, Shown, caption, takes_time, value};
+use super::{Report, Shown, caption, takes_time, value};
 use crate::account::doubts;
 
 /// The height of a screen, and the fewest lines that the chart gets.
 const ROWS: usize = 23;
 const CHART_MIN: usize = 9;
 
-impl Measured {
+impl Report {
     /// The lines of the screen. `next` are the commands that the user can type next.
     pub(crate) fn lines(&self, next: &[Step]) -> Vec<Line> {
         let (Some(cluster), Some(chart)) = (&self.shown, self.chart()) else { return Vec::new() };
@@ -25,7 +25,7 @@ impl Measured {
         let mut below = self.figures(cluster);
         let used = above.len() + below.len() + next.len();
         // A failure is about one limit, and its chart gets the room first.
-        let chart_min = if self.report.failure.is_some() { 12 } else { CHART_MIN };
+        let chart_min = if self.failure.is_some() { 12 } else { CHART_MIN };
         below.extend(self.limits(ROWS.saturating_sub(used + chart_min)));
         let chart = chart.lines(ROWS.saturating_sub(above.len() + below.len() + next.len()));
         [above, chart, below, next].concat()
@@ -56,20 +56,20 @@ impl Measured {
     }
 
     fn head(&self) -> Vec<Line> {
-        let (report, clusters) = (&self.report, plural(self.report.worlds, "run"));
-        let (ink, mark, says, sentence) = match (&report.failure, report.validity()) {
+        let clusters = plural(self.worlds, "run");
+        let (ink, mark, says, sentence) = match (&self.failure, self.validity()) {
             (Some(failure), _) => {
                 (Ink::Bad, '✗', failure.finding.id.to_string(), failure.finding.sentence.clone())
             }
             (None, validity) => {
-                let why = report.undecided.1.as_ref().map(|why| {
-                    let undecided = count(report.undecided.0);
+                let why = self.undecided.1.as_ref().map(|why| {
+                    let undecided = count(self.undecided.0);
                     format!("the responses in {undecided} of {clusters} were not checked: {why}")
                 });
-                let why = report.metrics.evidence_gap(report.worlds).or(why);
+                let why = self.metrics.evidence_gap(self.worlds).or(why);
                 let (ink, mark, says) = match validity {
                     Validity::Valid => {
-                        (Ink::Good, '✓', no_error(report.worlds, !self.account.idle.is_empty()))
+                        (Ink::Good, '✓', no_error(self.worlds, !self.account.idle.is_empty()))
                     }
                     _ => (Ink::Strong, '?', "inconclusive".into()),
                 };
@@ -79,9 +79,9 @@ impl Measured {
         let tried = if mark == '✓' { String::new() } else { format!("{clusters} · ") };
         let head = Line::default()
             .then(ink, format!("{mark} "))
-            .then(Ink::Strong, shown(&report.program, 40))
+            .then(Ink::Strong, shown(&self.program, 40))
             .then(if mark == '✓' { Ink::Plain } else { ink }, format!("  {says}"))
-            .flush_right(Ink::Dim, tried + &span(report.elapsed));
+            .flush_right(Ink::Dim, tried + &span(self.elapsed));
         let sentence = wrapped(&sentence, COLUMNS - 2, 2).into_iter().filter(|it| !it.is_empty());
         let sentence = sentence.map(|text| Line::indented(2).then(Ink::Plain, text));
         let gaps = self.account.missing.iter().chain(&self.account.idle).take(3);
@@ -94,7 +94,7 @@ impl Measured {
 
     /// What has happened to the users: in the cluster that has failed, or else in all clusters.
     fn figures(&self, cluster: &Shown) -> Vec<Line> {
-        let has_failed = self.report.failure.is_some();
+        let has_failed = self.failure.is_some();
         let is_alone = has_failed || self.pools.is_empty();
         let tally = if is_alone { cluster.measures.tally(None) } else { self.tally() };
         let percent = |measure| share(value(&tally, measure));

@@ -1,4 +1,4 @@
-//! The verdict on a program with deployments: its report, its measures and its limits.
+//! The part of a report that covers deployments: their measures and their limits.
 //!
 //! IDEA        A limit that the clusters miss together is a failure like any other: the finding
 //!             `LOAD-LIMIT` in the worst of them. One cluster is shown: the one that has failed, or
@@ -16,90 +16,50 @@ use splitbrain_report::chart::Chart;
 use splitbrain_sim::measures::{
     Amount, LIMIT_MISSED, Limit, Measure, Measures, Pool, Reading, Tally,
 };
-use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Run, Subject, run_measured};
+use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Run, Subject, run};
 
+use super::{Control, Failure, Found, Plan, Report, examine, is_under_load, stopwatch, traced};
 use crate::account::Asked;
-use crate::campaign::{
-    Budget, Control, Failure, Found, Plan, Report, campaign_within, examine, is_under_load,
-    stopwatch, traced,
-};
 use bottleneck::bottleneck;
 pub(crate) use screen::share;
 
-/// The result of a search, with what was measured in its deployments.
-#[derive(Clone, Debug)]
-pub struct Measured {
-    report: Report,
-    /// The name of each deployment, and the measures of its clusters.
-    pools: Vec<(String, Pool)>,
-    /// `None` without a deployment.
-    pub(crate) shown: Option<Shown>,
-    pub(crate) account: Account,
-}
-
-/// The cluster whose chart is shown.
-#[derive(Clone, Debug)]
-pub(crate) struct Shown {
+/// The run whose chart is shown.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Shown {
     pub(crate) recipe: Recipe,
     run: Run,
     measures: Measures,
     missed: Option<Limit>,
 }
 
-impl Measured {
-    /// Runs a search as [`campaign_with_health_check`](crate::campaign_with_health_check) does.
-    /// It also fails if its clusters together miss a limit of their deployment.
-    ///
-    /// # Errors
-    /// When the program cannot run in these clusters.
-    pub fn campaign(
+impl Found {
+    /// The report with an account of what was asked for. It is a failure if the runs together miss
+    /// a limit of their deployment.
+    pub(super) fn held_to(
+        self,
+        asked: &Asked,
         subject: &dyn Subject,
         plan: &Plan,
         control: Control<'_>,
-    ) -> Result<Self, RecipeError> {
-        Self::campaign_within(subject, plan, Budget::Seeds, control)
-    }
+    ) -> Result<Report, RecipeError> {
+        let Self { mut report, effects, first, is_late, long_run } = self;
 
-    /// Does the same, and goes on with further seeds until the budget is spent.
-    ///
-    /// # Errors
-    /// When the program cannot run in these clusters.
-    pub fn campaign_within(
-        subject: &dyn Subject,
-        plan: &Plan,
-        budget: Budget,
-        control: Control<'_>,
-    ) -> Result<Self, RecipeError> {
-        Self::campaign_as_asked(subject, plan, (budget, &Asked::default()), control)
-    }
-
-    /// Does the same. The verdict names what was asked for and had no effect.
-    pub(crate) fn campaign_as_asked(
-        subject: &dyn Subject,
-        plan: &Plan,
-        (budget, asked): (Budget, &Asked),
-        control: Control<'_>,
-    ) -> Result<Self, RecipeError> {
-        let Found { report, pools, effects, first, is_late, long_run } =
-            campaign_within(subject, plan, budget, control)?;
-        let names = subject.deployments().iter().map(|deployment| deployment.name.clone());
-        let pools = names.zip(pools).filter(|(_, pool)| pool.clusters() > 0).collect();
-        let mut measured = Self { pools, ..report.into() };
-        let is_stopped = control.is_stopped() && measured.report.failure.is_none();
+        let is_stopped = control.is_stopped() && report.failure.is_none();
         if !subject.deployments().is_empty() && !is_stopped {
-            let failed = measured.report.failure.as_ref().map(|failure| failure.seed);
-            let seed = failed.or(measured.missed().map(|reading| reading.seed));
+            let failed = report.failure.as_ref().map(|failure| failure.seed);
+            let seed = failed.or(report.missed().map(|reading| reading.seed));
             let recipe = plan.recipe(subject, seed.unwrap_or(plan.seeds.start));
-            let (run, measures) = match first.filter(|_| recipe.seed == plan.seeds.start) {
-                Some((run, measures)) => (run, Some(measures)),
-                None => run_measured(subject, &recipe, Detail::Verdict)?,
+            let run = match first.filter(|_| recipe.seed == plan.seeds.start) {
+                Some(run) => run,
+                None => run(subject, &recipe, Detail::Verdict)?,
             };
-            measured = measured.showing(subject, recipe, run, measures.unwrap_or_default())?;
+            report = report.showing(subject, recipe, run)?;
         }
+
         let mut account = effects.account(subject.deployments(), &plan.config, asked);
         account.notes.extend(effects.notes(subject));
-        let limited: u64 = measured.pools.iter().map(|(_, pool)| pool.clusters()).sum();
-        if let (1.., others @ 1..) = (limited, measured.report.worlds.saturating_sub(limited)) {
+        let limited: u64 = report.pools.iter().map(|(_, pool)| pool.clusters()).sum();
+        if let (1.., others @ 1..) = (limited, report.worlds.saturating_sub(limited)) {
             let text = format!(
                 "metrics cover the first {limited} runs; another {others} tested other conditions"
             );
@@ -112,23 +72,21 @@ impl Measured {
             account
                 .pass_over("additional runs", "the time budget ran out because the node is slow");
         }
-        Ok(measured.with_account(account))
-    }
 
+        Ok(report.with_account(account))
+    }
+}
+
+impl Report {
     /// The same verdict with this account. A search that has ended early has no gaps to name.
     #[must_use]
     pub fn with_account(mut self, mut account: Account) -> Self {
-        if self.report.validity() != Validity::Valid {
+        if self.validity() != Validity::Valid {
             (account.missing, account.idle, account.notes) = Default::default();
         } else if !account.missing.is_empty() {
-            self.report.undecided = (self.report.worlds, None);
+            self.undecided = (self.worlds, None);
         }
         Self { account, ..self }
-    }
-
-    /// What was asked for and had no effect, and the most frequent error.
-    pub const fn account(&self) -> &Account {
-        &self.account
     }
 
     /// Runs one recipe again. A failure that has a story is shrunk, if `effort` allows that.
@@ -143,29 +101,21 @@ impl Measured {
         let elapsed = stopwatch();
         let Some(deployment) = recipe.deployment.clone() else {
             let failure = examine(subject, recipe, effort)?;
-            let report = Report::of(subject, &failure.run, elapsed());
+            let report = Self::of(subject, &failure.run, elapsed());
             let failure = (failure.run.verdict.validity() == Validity::Invalid).then_some(failure);
-            return Ok(Report { failure, ..report }.into());
+            return Ok(Self { failure, ..report });
         };
-        let (run, measures) = run_measured(subject, &recipe, Detail::Verdict)?;
-        let mut report = Report::of(subject, &run, elapsed());
+
+        let run = run(subject, &recipe, Detail::Verdict)?;
+        let mut report = Self::of(subject, &run, elapsed());
         if run.verdict.validity() == Validity::Invalid {
             report.failure = Some(examine(subject, recipe.clone(), effort)?);
         }
-        let measures = measures.unwrap_or_default();
-        let pool = Pool::of(recipe.seed, &measures, &deployment.limits);
-        let measured = Self { pools: vec![(deployment.name, pool)], ..report.into() };
-        measured.showing(subject, recipe, run, measures)
-    }
-
-    /// The verdict.
-    pub const fn report(&self) -> &Report {
-        &self.report
-    }
-
-    /// The verdict alone.
-    pub fn into_report(self) -> Report {
-        self.report
+        if let Some(measures) = &run.measures {
+            report.pools =
+                vec![(deployment.name, Pool::of(recipe.seed, measures, &deployment.limits))];
+        }
+        report.showing(subject, recipe, run)
     }
 
     /// The measures of the cluster that has failed, or else of the first one.
@@ -175,25 +125,25 @@ impl Measured {
 
     /// The sum of all clusters.
     pub fn tally(&self) -> Tally {
-        self.pools.iter().map(|(_, pool)| pool.tally()).collect()
+        self.measured_pools().map(|(_, pool)| pool.tally()).collect()
     }
 
     /// The limits of all deployments, with their values.
     pub fn readings(&self) -> Vec<Reading> {
-        self.pools.iter().flat_map(|(_, pool)| pool.readings()).collect()
+        self.measured_pools().flat_map(|(_, pool)| pool.readings()).collect()
     }
 
     /// The chart of the cluster that has failed, or else of the first one.
     pub fn chart(&self) -> Option<Chart> {
         let Shown { recipe, measures, missed, .. } = self.shown.as_ref()?;
         let deployment = recipe.deployment.as_ref()?;
-        let title = format!("{}, {}", self.report.program, caption(recipe));
+        let title = format!("{}, {}", self.program, caption(recipe));
         Some(Chart::limited(measures, missed.as_ref(), &deployment.limits).titled(&title))
     }
 
     /// The run of the chart, with a trace.
     pub(crate) fn traced(&self, subject: &dyn Subject) -> Result<Option<Run>, RecipeError> {
-        match (&self.report.failure, &self.shown) {
+        match (&self.failure, &self.shown) {
             (Some(failure), _) => Ok(Some(failure.run.clone())),
             (None, Some(shown)) => traced(subject, &shown.recipe, shown.run.clone()).map(Some),
             (None, None) => Ok(None),
@@ -202,7 +152,7 @@ impl Measured {
 
     /// Whether the chart explains the verdict, and no story does.
     pub(crate) fn is_charted(&self) -> bool {
-        self.shown.as_ref().is_some_and(|shown| match &self.report.failure {
+        self.shown.as_ref().is_some_and(|shown| match &self.failure {
             // A run that is too long for a whole trace has no history, either.
             Some(failure) => {
                 failure.finding.id == LIMIT_MISSED
@@ -212,11 +162,9 @@ impl Measured {
         })
     }
 
-    /// The verdict as JSON: that of [`describe`](crate::describe), and the figures.
-    pub fn describe(&self) -> Value {
-        let mut value = crate::describe(&self.report);
-        value["account"] = json!(self.account);
-        let Some(chart) = self.chart() else { return value };
+    /// Adds the figures of the deployments to the verdict's JSON, if there is a chart.
+    pub(super) fn describe_deployments(&self, value: &mut Value) {
+        let Some(chart) = self.chart() else { return };
         let reading = |reading: &Reading| {
             let Reading { limit, value, seed, .. } = reading;
             json!({ "limit": limit, "value": value, "holds": reading.holds(), "worst_seed": seed })
@@ -226,15 +174,19 @@ impl Measured {
             let (clusters, figures) = (pool.clusters(), figures(pool.tally()));
             json!({ "name": name, "clusters": clusters, "figures": figures, "limits": limits })
         };
-        value["deployments"] = self.pools.iter().map(pool).collect();
+        value["deployments"] = self.measured_pools().map(pool).collect();
         value["bottleneck"] = json!(self.measures().and_then(bottleneck));
         value["goes_wrong_ms"] = json!(chart.moment().map(splitbrain_core::Time::as_millis));
-        value
+    }
+
+    /// The deployments that have had a run.
+    fn measured_pools(&self) -> impl Iterator<Item = &(String, Pool)> {
+        self.pools.iter().filter(|(_, pool)| pool.clusters() > 0)
     }
 
     /// The first limit that the clusters miss together, if there is no other verdict.
     fn missed(&self) -> Option<Reading> {
-        let is_complete = self.report.failure.is_none() && self.report.worlds == self.report.wanted;
+        let is_complete = self.failure.is_none() && self.worlds == self.wanted;
         self.readings().into_iter().find(|reading| is_complete && !reading.holds())
     }
 
@@ -243,9 +195,9 @@ impl Measured {
         mut self,
         subject: &dyn Subject,
         recipe: Recipe,
-        run: Run,
-        measures: Measures,
+        mut run: Run,
     ) -> Result<Self, RecipeError> {
+        let measures = run.measures.take().unwrap_or_default();
         let limits = recipe.deployment.iter().flat_map(|deployment| &deployment.limits);
         let is_missed = |limit: &&Limit| !measures.value(limit).is_some_and(|it| limit.allows(it));
         let mut missed = limits.filter(|limit| limit.required).find(is_missed).cloned();
@@ -256,17 +208,10 @@ impl Measured {
             let mut run = traced(subject, &recipe, run.clone())?;
             run.verdict.findings = vec![finding.clone()];
             let (seed, recipe) = (recipe.seed, recipe.clone());
-            self.report.failure = Some(Failure { seed, finding, recipe, run, shrunk: None });
+            self.failure = Some(Failure { seed, finding, recipe, run, shrunk: None });
             missed = Some(limit);
         }
         Ok(Self { shown: Some(Shown { recipe, run, measures, missed }), ..self })
-    }
-}
-
-impl From<Report> for Measured {
-    /// The report of a program without deployments.
-    fn from(report: Report) -> Self {
-        Self { report, pools: Vec::new(), shown: None, account: Account::default() }
     }
 }
 
