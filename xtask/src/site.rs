@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 
 use crate::tour::frame::Frame;
-use crate::tour::moved::Moves;
 use crate::tour::{self, Files, data_script, highlight, links};
 use crate::tree::Tree;
 use crate::web;
@@ -63,8 +62,6 @@ fn files(tree: &Tree) -> Result<Files> {
             files.insert(name.into(), tree.text(path)?);
         }
     }
-    let is_in_manual = |file: &str| file.starts_with("manual/");
-    Moves::read(tree, |old, new| is_in_manual(old) || is_in_manual(new))?.apply(&frame, &mut files);
     let index = [tour::search_index(tree)?, manual::search_index(tree)?].concat();
     files.insert("assets/search.js".into(), data_script("search", &index.into()));
     files.insert("assets/findings.js".into(), data_script("findings", &manual::findings(tree)?));

@@ -15,7 +15,7 @@ pub(crate) mod highlight;
 mod lesson;
 pub(crate) mod links;
 pub(crate) mod markdown;
-pub(crate) mod moved;
+mod migration;
 mod pages;
 pub(crate) mod search;
 mod wasm;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use splitbrain_builder::{Program, current_name};
+use splitbrain_builder::Program;
 use splitbrain_runner::outputs::{self, Kind};
 use splitbrain_search::write_out;
 
@@ -35,7 +35,7 @@ pub(crate) fn build(options: &Build) -> Result<u8> {
 
     let program = match (options.queue, options.maelstrom) {
         (true, _) => Program::with_queue(&node),
-        (_, true) => Program::for_maelstrom(&catalog::find(&current_name(&node.name, None))?),
+        (_, true) => Program::for_maelstrom(&node),
         (false, false) => Program::with_commands(&node),
     };
     let made = compiled::file(&node, &program?.for_long_jobs())?;

@@ -1,10 +1,8 @@
 //! The built-in nodes by name: `splitbrain list`, and the error for a name that is not there.
 
-use std::path::Path;
-
 use anyhow::{Result, anyhow, bail};
-use splitbrain_builder::{Kind, Node, current_name};
-use splitbrain_runner::{columns, nearest, read_text};
+use splitbrain_builder::{Kind, Node};
+use splitbrain_runner::{columns, nearest};
 use splitbrain_search::write_out;
 
 /// The headings in the list of all built-in nodes.
@@ -35,22 +33,6 @@ pub(crate) fn simulated(name: &str) -> Result<Node> {
         }
         None => bail!("{name:?} only works with the explorer: splitbrain explore {name}"),
     }
-}
-
-/// Today's name of a node, if the options name the workload that it served under this name.
-pub(crate) fn name_with_options(name: &str, words: &[String]) -> String {
-    let workload = words.iter().find_map(|word| word.strip_prefix("--workload="));
-    workload.map_or_else(|| name.into(), |workload| current_name(name, Some(workload)))
-}
-
-/// The same, if a verdict or a baseline names that workload. A pipe is left to the node's program.
-pub(crate) fn name_with_file(name: &str, file: &Path) -> String {
-    let renamed = || {
-        let text = file.is_file().then(|| read_text(file))?.ok()?;
-        let stored: serde_json::Value = serde_json::from_str(&text).ok()?;
-        Some(current_name(name, Some(stored["workload"].as_str()?)))
-    };
-    renamed().unwrap_or_else(|| name.into())
 }
 
 /// Lists the built-in nodes. Copies that the guide does not tell of are listed only if there is a

@@ -7,7 +7,6 @@ use std::io::Write as _;
 use std::process::{ExitStatus, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
-use splitbrain_builder::current_name;
 use splitbrain_runner::{COULD_NOT_RUN, Command};
 
 use crate::nodes::{self, Job};
@@ -22,9 +21,7 @@ pub(crate) fn compare(names: &[String], words: &[String]) -> Result<u8> {
     let has_file = options.baseline.is_some() || options.save.is_some();
     let old = match names {
         [_] if has_file => {
-            let stored = options.baseline.map(|file| catalog::name_with_file(&new.name, &file));
-            let name = stored.unwrap_or(new.name);
-            return compiled::hand_over(nodes::command(&name, Job::Short)?.args(words));
+            return compiled::hand_over(nodes::command(&new.name, Job::Short)?.args(words));
         }
         [_] if new.patch.is_some() => &new.original,
         [_] => bail!("specify a second node, --save FILE or --baseline FILE"),
@@ -34,8 +31,7 @@ pub(crate) fn compare(names: &[String], words: &[String]) -> Result<u8> {
         }
         _ => &names[0],
     };
-    let old = catalog::simulated(&current_name(old, Some(&new.workload)))?;
-    let new = catalog::simulated(&current_name(&new.name, Some(&old.workload)))?;
+    let old = catalog::simulated(old)?;
     let ((one, its), (other, workload)) = ((&old.name, &old.workload), (&new.name, &new.workload));
     ensure!(
         its == workload,

@@ -24,11 +24,8 @@ pub(crate) fn build(name: &str, notice: &str, program: &Program) -> Result<PathB
         return Ok(file);
     }
     let interrupt = Interrupt::on_signals()?;
-    // `view` sets this variable, and parses these lines for its progress bar.
-    let is_parsed = std::env::var_os("SPLITBRAIN_BUILD_PROGRESS").is_some();
-    let is_watched = is_parsed || Session::here(false).progress;
-    let end = if is_parsed { "\n" } else { "" };
-    let show = |text: &str| _ = is_watched.then(|| write_err(&format!("\r\x1b[2K{text}{end}")));
+    let is_watched = Session::here(false).progress;
+    let show = |text: &str| _ = is_watched.then(|| write_err(&format!("\r\x1b[2K{text}")));
     let is_announced = AtomicBool::new(false);
     let progress = |done, of| {
         if !is_announced.swap(true, Ordering::Relaxed) {

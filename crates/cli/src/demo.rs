@@ -11,12 +11,12 @@ use splitbrain_core::Validity;
 use splitbrain_demo::Cast;
 use splitbrain_runner::{COULD_NOT_RUN, nearest};
 use splitbrain_search::{Session, runs, write_out};
+use splitbrain_sim::Subject;
 use splitbrain_term::Interrupt;
 use splitbrain_viewer::show;
 
 use crate::lab::LAB;
-use crate::missing::linked;
-use crate::node_library::NodeLibrary;
+use crate::linked;
 use crate::nodes::{self, Job};
 
 /// The first demo. It is not a scenario: it searches for its run in the simulator.
@@ -36,17 +36,17 @@ pub(crate) struct Demo {
 }
 
 /// Plays a demo, or a scenario from a file.
-pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
+pub(crate) fn demo(options: &Demo) -> Result<u8> {
     let name = &*options.name;
     if name == SPLIT_BRAIN.0 {
         return match &options.node {
-            Some(node) => partition(node, options.view, library),
-            None if options.view => view_split_brain(library),
-            None => split_brain(library),
+            Some(node) => partition(node, options.view),
+            None if options.view => view_split_brain(),
+            None => split_brain(),
         };
     }
     if name == storm::NAMED.0 {
-        return storm::play(options.node.as_deref(), options.view, library);
+        return storm::play(options.node.as_deref(), options.view);
     }
     let known = stories::text(name);
     let text = match known {
@@ -57,7 +57,7 @@ pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
         None => None,
     };
     if let Some(text) = text {
-        let story = stories::play(name, &text, options.node.as_deref(), options.view, library)?;
+        let story = stories::play(name, &text, options.node.as_deref(), options.view)?;
         return if options.view { story.view() } else { story.tell() };
     }
     let all = || [SPLIT_BRAIN, storm::NAMED].into_iter().chain(stories::titles());
@@ -75,10 +75,10 @@ pub(crate) fn demo(options: &Demo, library: &dyn NodeLibrary) -> Result<u8> {
 }
 
 /// Shows what another node does in the clusters of the first demo.
-fn partition(node: &str, is_viewed: bool, library: &dyn NodeLibrary) -> Result<u8> {
+fn partition(node: &str, is_viewed: bool) -> Result<u8> {
     let heading = format!("{node} on three nodes, with a brief network partition:\n\n");
     let session = Session::here(false);
-    let (status, folder) = if let Some(subject) = linked(library.subject(node))? {
+    let (status, folder) = if let Some(subject) = linked::subject(node)? {
         write_out(&heading)?;
         let stop = AtomicBool::new(false);
         let (report, folder) = splitbrain_demo::partition(&session, &*subject, &stop)?;
@@ -98,8 +98,8 @@ fn partition(node: &str, is_viewed: bool, library: &dyn NodeLibrary) -> Result<u
 }
 
 /// Shows in a browser how a primary with heartbeats loses an acknowledged write.
-fn view_split_brain(library: &dyn NodeLibrary) -> Result<u8> {
-    let (session, villain) = (Session::here(false), library.subject("primary-backup")?);
+fn view_split_brain() -> Result<u8> {
+    let (session, villain) = (Session::here(false), cast_member("primary-backup")?);
     // Ctrl-C must end the server afterwards, and not only set a flag.
     let (_, folder) = splitbrain_demo::lose_a_write(&session, &*villain, &AtomicBool::new(false))?;
     show(&folder.context("failed to save the run")?, LAB)
@@ -107,8 +107,13 @@ fn view_split_brain(library: &dyn NodeLibrary) -> Result<u8> {
 
 /// Shows that a primary with heartbeats loses an acknowledged write, and that a store with majority
 /// quorums does not.
-fn split_brain(library: &dyn NodeLibrary) -> Result<u8> {
-    let (villain, hero) = (library.subject("primary-backup")?, library.subject("abd")?);
+fn split_brain() -> Result<u8> {
+    let (villain, hero) = (cast_member("primary-backup")?, cast_member("abd")?);
     let cast = Cast { villain: &*villain, hero: &*hero };
     Ok(splitbrain_demo::split_brain(&cast, Interrupt::on_signals()?.flag())?)
+}
+
+/// One of the two nodes of the first demo.
+fn cast_member(name: &str) -> Result<Box<dyn Subject>> {
+    linked::subject(name)?.with_context(|| format!("{name} is not linked into this program"))
 }

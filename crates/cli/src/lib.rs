@@ -31,9 +31,7 @@ mod catalog;
 mod compare;
 mod compiled;
 mod demo;
-mod first_nodes;
-mod missing;
-mod node_library;
+mod linked;
 mod nodes;
 mod replay;
 mod stage;
@@ -82,19 +80,15 @@ use args::{Cli, Command};
 use lab::LAB;
 use options::stack::is_system_file;
 
-pub use first_nodes::FirstNodes;
-pub use missing::Missing;
-pub use node_library::{Explorable, NodeLibrary};
-
-/// Runs the program with the arguments of the process and these built-in nodes.
-pub fn main(library: &dyn NodeLibrary) -> ExitCode {
+/// Runs the program with the arguments of the process.
+pub fn main() -> ExitCode {
     #[cfg(feature = "whole")]
     if let Some(status) = splitbrain_machine::serve_if_asked() {
         return status;
     }
     let arguments = Vec::from_iter(std::env::args_os().skip(1));
     let words = subjects::lossy(&arguments);
-    let status = parse_and_run(&subjects::qualified(arguments), library);
+    let status = parse_and_run(&subjects::qualified(arguments));
     if status == ExitCode::from(COULD_NOT_RUN)
         && let Some(hint) = project_hint::after_error(&words)
     {
@@ -103,7 +97,7 @@ pub fn main(library: &dyn NodeLibrary) -> ExitCode {
     status
 }
 
-fn parse_and_run(arguments: &[OsString], library: &dyn NodeLibrary) -> ExitCode {
+fn parse_and_run(arguments: &[OsString]) -> ExitCode {
     let program = Cli::grouped();
     let words = &subjects::lossy(arguments);
     let strays = match slips::strays(&program, words) {
@@ -128,7 +122,7 @@ fn parse_and_run(arguments: &[OsString], library: &dyn NodeLibrary) -> ExitCode 
             return status;
         }
     };
-    let result = run(cli, library);
+    let result = run(cli);
     splitbrain_runner::ignore_in_git(Path::new(".splitbrain"));
     exit(result)
 }
@@ -186,7 +180,7 @@ fn meant(error: &clap::Error, words: &[String]) -> Option<String> {
         .or_else(|| exercise().map(|name| format!("'splitbrain watch {name}'")))
 }
 
-fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
+fn run(cli: Cli) -> Result<u8> {
     let beside = |run: &_| splitbrain_viewer::beside(run, LAB);
     match cli.command {
         None if course::in_lab() => {
@@ -197,11 +191,9 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
             write_out(WELCOME)?;
             Ok(0)
         }
-        Some(Command::Demo(options)) => demo::demo(&options, library),
-        Some(Command::Sim { node, words }) => simulate(&node, &words.0, library),
-        Some(Command::Explore { node, words }) => {
-            nodes::explore(node.as_deref(), &words.0, library)
-        }
+        Some(Command::Demo(options)) => demo::demo(&options),
+        Some(Command::Sim { node, words }) => simulate(&node, &words.0),
+        Some(Command::Explore { node, words }) => nodes::explore(node.as_deref(), &words.0),
         Some(Command::Compare { names, words }) => compare::compare(&names, &words.0),
         Some(Command::Init { folder, client }) if is_system_file(&folder.to_string_lossy()) => {
             whole!(stack::init(&folder, client), (folder, client))
@@ -228,33 +220,33 @@ fn run(cli: Cli, library: &dyn NodeLibrary) -> Result<u8> {
         Some(Command::Check(options)) => histories::check(&options),
         Some(Command::Convert(options)) => histories::convert(&options),
         Some(Command::Replay { words, consent, system, incident }) => {
-            replay::replay(words.0, consent, system, incident, library)
+            replay::replay(words.0, consent, system, incident)
         }
         Some(Command::System(options)) => whole!(stack::test(&options), options),
         Some(Command::Shift(command)) => course::run_shift_command(command, beside),
         Some(Command::View(options)) => histories::view(&options),
         Some(Command::Explain { id }) => explain(id.as_deref()),
-        Some(Command::Serve(options)) => whole!(serve::serve(&options, library), options),
+        Some(Command::Serve(options)) => whole!(serve::serve(&options), options),
         Some(Command::Credentials(options)) => whole!(credentials::credentials(&options), options),
         Some(Command::Backup(options)) => whole!(backup::backup(&options), options),
         Some(Command::Chaos(options)) => whole!(chaos::chaos(&options), options),
-        Some(Command::Campaign { node, words }) => simulate(&node, &words.0, library),
+        Some(Command::Campaign { node, words }) => simulate(&node, &words.0),
         Some(Command::Merge(words)) => merge(&words.0),
         Some(Command::Build(options)) => build::build(&options),
-        Some(Command::Stage(options)) => stage::stage(&options, library),
-        Some(Command::Node { name, disk }) => nodes::speak(&name, disk.as_deref(), library),
+        Some(Command::Stage(options)) => stage::stage(&options),
+        Some(Command::Node { name, disk }) => nodes::speak(&name, disk.as_deref()),
     }
 }
 
 /// `splitbrain sim` and `splitbrain campaign`, for a built-in node or for the path of a program.
-fn simulate(name: &str, words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
+fn simulate(name: &str, words: &[String]) -> Result<u8> {
     // A planted bug has a slash in its name, too, but no such beginning.
     let is_path = ["./", "../", "/"].iter().any(|start| name.starts_with(start));
     let is_program = |it: Metadata| it.is_file() && it.permissions().mode() & 0o111 != 0;
     if is_path && std::fs::metadata(name).is_ok_and(is_program) {
         return whole!(test::as_node(name, words), words);
     }
-    nodes::simulate(name, words, library)
+    nodes::simulate(name, words)
 }
 
 /// `splitbrain merge`, for the results of either a node or a `system.toml`.

@@ -1,5 +1,5 @@
 //! The `splitbrain` program.
 
 fn main() -> std::process::ExitCode {
-    splitbrain_cli::main(&splitbrain_cli::FirstNodes)
+    splitbrain_cli::main()
 }

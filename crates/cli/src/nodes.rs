@@ -6,18 +6,16 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use splitbrain_builder::{Kind, Node, Sources, Speed, current_name};
+use splitbrain_builder::{Kind, Node, Sources, Speed};
 use splitbrain_checkers::show::visible::plural;
-use splitbrain_explore::{Bounds, Case};
+use splitbrain_explore::Bounds;
 use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::{Command, Program, Settings, Typed};
 use splitbrain_search::write_out;
 use splitbrain_term::Interrupt;
 
-use crate::missing::linked;
-use crate::node_library::NodeLibrary;
-use crate::{catalog, compiled};
+use crate::{catalog, compiled, linked};
 
 #[cfg(feature = "queue")]
 pub(crate) const QUEUE: Option<Queue> = Some(splitbrain_queue::NATS);
@@ -45,52 +43,45 @@ pub(crate) enum Job {
 }
 
 /// `splitbrain sim` and `splitbrain campaign`.
-pub(crate) fn simulate(name: &str, words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
+pub(crate) fn simulate(name: &str, words: &[String]) -> Result<u8> {
     let job = match Command::parse(words)? {
         Command::Sim(sim) if sim.time.is_some_and(|it| it.as_secs() >= LONG_JOB_S) => Job::Long,
         Command::Sim(sim) if sim.clusters.count() < LONG_JOB => Job::Short,
         Command::Campaign(campaign) if campaign.queue.is_some() => Job::Queued,
         _ => Job::Long,
     };
-    let (name, mut words) = (&catalog::name_with_options(name, words), words.to_vec());
+    let mut words = words.to_vec();
     let is_built_in = splitbrain_builder::find(name)?.is_some();
     if is_built_in && catalog::simulated(name)?.kind == Kind::Bug && words[0] == "sim" {
         words.extend(std::env::current_exe()?.to_str().map(|it| format!("--compare-with={it}")));
     }
-    run(name, job, &words, library)
+    run(name, job, &words)
 }
 
 /// `splitbrain explore`.
-pub(crate) fn explore(
-    name: Option<&str>,
-    words: &[String],
-    library: &dyn NodeLibrary,
-) -> Result<u8> {
+pub(crate) fn explore(name: Option<&str>, words: &[String]) -> Result<u8> {
     let Command::Explore(options) = Command::parse(words)? else {
         unreachable!("missing node name")
     };
     match (name, options.around()?) {
         (name, Some(around)) => {
-            let current = |name| current_name(name, Some(&around.workload));
-            let node = current(&around.program);
-            if let Some(name) = name.filter(|name| current(name) != node) {
+            let node = around.program;
+            if let Some(name) = name.filter(|name| *name != node) {
                 bail!("that run was recorded with {node}, not {name}");
             }
-            run(&node, Job::Search, words, library)
+            run(&node, Job::Search, words)
         }
-        (Some(name), None) => {
-            run(&catalog::name_with_options(name, words), Job::Search, words, library)
-        }
+        (Some(name), None) => run(name, Job::Search, words),
         (None, None) => {
             ensure!(options.around_seed.is_none(), "--around-seed requires a node name");
-            list_explored(library)
+            list_explored()
         }
     }
 }
 
 /// Runs the command in these words for a node.
-pub(crate) fn run(name: &str, job: Job, words: &[String], library: &dyn NodeLibrary) -> Result<u8> {
-    if let Some(program) = in_this_process(name, job, library)? {
+pub(crate) fn run(name: &str, job: Job, words: &[String]) -> Result<u8> {
+    if let Some(program) = in_this_process(name, job)? {
         return Ok(Command::parse(words)?.run(&program, QUEUE)?);
     }
     compiled::hand_over(command(name, job)?.args(words))
@@ -119,48 +110,30 @@ pub(crate) fn program(name: &str) -> Program {
 }
 
 /// The node, if it is linked into this program in the form that the job needs.
-fn in_this_process(name: &str, job: Job, library: &dyn NodeLibrary) -> Result<Option<Program>> {
-    let built_in = splitbrain_builder::find(name)?;
-    let is_too_slow = job == Job::Long && cfg!(not(feature = "whole")) && built_in.is_some();
-    if is_too_slow || job == Job::Queued && QUEUE.is_none() {
+fn in_this_process(name: &str, job: Job) -> Result<Option<Program>> {
+    let is_possible = match job {
+        Job::Short => true,
+        Job::Long => cfg!(feature = "whole"), // the small program is too slow
+        Job::Queued => QUEUE.is_some(),
+        Job::Steps | Job::Search => false, // the explorer is not linked for any node
+    };
+    if !is_possible {
         return Ok(None);
     }
-    let mut program = program(name);
-    if let Some(node) = &built_in {
-        program.sources = Some(Sources::of(node)?.fingerprint(node));
-    }
-    if !matches!(job, Job::Steps | Job::Search) {
-        program.subject = linked(library.subject(name))?;
-        return Ok(program.subject.is_some().then_some(program));
-    }
-    let mut explored = linked(library.explored())?.unwrap_or_default().into_iter();
-    let case = match explored.find(|(case, _)| case.name() == name) {
-        Some((case, _)) => {
-            program.is_complete = true;
-            Some(case)
-        }
-        None => linked(library.case(name))?.flatten(),
-    };
-    let subject = library.subject(name).ok();
-    Ok(case.map(|case| Program { case: Some(case), subject, ..program }))
+
+    let Some(subject) = linked::subject(name)? else { return Ok(None) };
+    let node = catalog::find(name)?;
+    let sources = Sources::of(&node)?.fingerprint(&node);
+
+    Ok(Some(Program { subject: Some(subject), sources: Some(sources), ..program(name) }))
 }
 
 /// Lists the nodes whose small clusters show all their planted bugs, and these bugs.
-fn list_explored(library: &dyn NodeLibrary) -> Result<u8> {
-    let of_a_case = |(case, mistake): (Box<dyn Case>, Option<&str>)| {
-        entry(
-            case.name(),
-            &mistake.map_or_else(|| scope(case.size(), &case.bounds()), String::from),
-        )
-    };
-    let text: String = match linked(library.explored())? {
-        Some(linked) => linked.into_iter().map(of_a_case).collect(),
-        None => {
-            let mut all = splitbrain_builder::all()?;
-            all.sort_by_key(|node| (node.patch.is_some(), node.is_simulated()));
-            all.iter().map(explored_entry).collect::<Result<_>>()?
-        }
-    };
+fn list_explored() -> Result<u8> {
+    let mut all = splitbrain_builder::all()?;
+    all.sort_by_key(|node| (node.patch.is_some(), node.is_simulated()));
+    let text: String = all.iter().map(explored_entry).collect::<Result<_>>()?;
+
     write_out(&(text + "\nYou can also explore any node in 'splitbrain list'.\n"))?;
     Ok(0)
 }
@@ -182,10 +155,7 @@ fn scope((nodes, clients, operations): (u16, usize, usize), bounds: &Bounds) -> 
 }
 
 /// `splitbrain node`: the node as a program that speaks Maelstrom's protocol.
-pub(crate) fn speak(name: &str, disk: Option<&Path>, library: &dyn NodeLibrary) -> Result<u8> {
-    if linked(library.serve(name, disk))?.is_some() {
-        return Ok(0);
-    }
+pub(crate) fn speak(name: &str, disk: Option<&Path>) -> Result<u8> {
     let mut program = for_maelstrom(name)?;
     program.env_remove(DISK).envs(disk.map(|disk| (DISK, disk)));
     compiled::hand_over(&mut program)
@@ -196,7 +166,7 @@ pub(crate) const DISK: &str = "SPLITBRAIN_DISK";
 
 /// The command that starts a built-in node as such a program, which is compiled now if necessary.
 pub(crate) fn for_maelstrom(name: &str) -> Result<std::process::Command> {
-    let node = catalog::find(&current_name(name, None))?;
+    let node = catalog::find(name)?;
     let file = compiled::file(&node, &splitbrain_builder::Program::for_maelstrom(&node)?)?;
     Ok(compiled::command(&file))
 }

@@ -5,7 +5,6 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use splitbrain_builder::current_name;
 use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_course::commands::{self as course, Consent};
 use splitbrain_report::{
@@ -18,8 +17,6 @@ use splitbrain_runner::{Command, explore, read_recipe};
 use splitbrain_search::{Session, write_out};
 use splitbrain_sim::Recipe;
 
-use crate::catalog;
-use crate::node_library::NodeLibrary;
 use crate::nodes::{self, Job};
 use crate::options::replay::SystemReplay;
 use crate::options::stack::is_system_file;
@@ -30,7 +27,6 @@ pub(crate) fn replay(
     consent: Consent,
     mut system: SystemReplay,
     incident: course::IncidentReplay,
-    library: &dyn NodeLibrary,
 ) -> Result<u8> {
     if system.at.is_none() && !system.command.is_empty() {
         // As in any other command, the operand may follow `--`.
@@ -59,15 +55,10 @@ pub(crate) fn replay(
         incident == course::IncidentReplay::default(),
         "--without, --original and --drill need an incident, as in 'splitbrain replay shop-billed'. Check its name with 'splitbrain progress'"
     );
-    of_a_saved_run(&words, consent, system, library)
+    of_a_saved_run(&words, consent, system)
 }
 
-fn of_a_saved_run(
-    words: &[String],
-    consent: Consent,
-    system: SystemReplay,
-    library: &dyn NodeLibrary,
-) -> Result<u8> {
+fn of_a_saved_run(words: &[String], consent: Consent, system: SystemReplay) -> Result<u8> {
     let Command::Replay(options) = Command::parse(words)? else {
         unreachable!("missing node name")
     };
@@ -88,17 +79,13 @@ fn of_a_saved_run(
         }
         Saved::Events(folder) => return retell(&folder, &options),
         Saved::Schedule(file) => {
-            let verdict = file.with_file_name("verdict.json");
-            let node = catalog::name_with_file(&explore::node_of(&file)?, &verdict);
-            return nodes::run(&node, Job::Steps, words, library);
+            let node = explore::node_of(&file)?;
+            return nodes::run(&node, Job::Steps, words);
         }
         Saved::Recipe(file, _) if is_recording(&file) => return recording(&file, &options),
         Saved::Recipe(file, folder) => (file, folder),
     };
-    let mut recipe = read_recipe(&file)?;
-    if !is_of_a_program(&recipe) {
-        recipe.program = current_name(&recipe.program, Some(&recipe.workload));
-    }
+    let recipe = read_recipe(&file)?;
     if course::is_exercise_here(&recipe.program) {
         course::approve_lab(consent)?;
     }
@@ -114,7 +101,7 @@ fn of_a_saved_run(
         None if is_of_a_program(&recipe) => {
             of_a_program(&recipe, folder.as_deref(), &options, consent)
         }
-        None => nodes::run(&recipe.program, Job::Short, words, library),
+        None => nodes::run(&recipe.program, Job::Short, words),
     }
 }
 

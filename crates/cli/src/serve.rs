@@ -19,8 +19,6 @@ use splitbrain_serve::{
 };
 use splitbrain_term::Interrupt;
 
-use crate::missing::linked;
-use crate::node_library::NodeLibrary;
 use crate::nodes;
 use crate::options::serve::{DATA, PORT, Serve};
 
@@ -34,7 +32,7 @@ const EXERCISE_BLOCK_MS: u32 = 500;
 /// The mean time between served blocks, which is long enough to read each line.
 const SERVED_BLOCK_MS: u32 = 2_000;
 
-pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
+pub(crate) fn serve(options: &Serve) -> Result<u8> {
     if let Some(request) = &options.ask {
         return first_request::ask(options, request);
     }
@@ -63,12 +61,12 @@ pub(crate) fn serve(options: &Serve, library: &dyn NodeLibrary) -> Result<u8> {
     if options.bin.is_none() && options.node.as_deref() == Some(course::TAP) {
         return learners_host(options, &interrupt);
     }
-    serve_node(options, library, &interrupt)
+    serve_node(options, &interrupt)
 }
 
 /// Starts a cluster of a node's servers, or one of its members.
-fn serve_node(options: &Serve, library: &dyn NodeLibrary, interrupt: &Interrupt) -> Result<u8> {
-    let Some(Served { name: node, program }) = served(options, library, interrupt)? else {
+fn serve_node(options: &Serve, interrupt: &Interrupt) -> Result<u8> {
+    let Some(Served { name: node, program }) = served(options, interrupt)? else {
         return Ok(0); // the user has stopped it
     };
     let is_store = matches!(program, Program::Store);
@@ -262,11 +260,7 @@ enum Program {
 
 /// Finds out what to serve. In a lab folder, an exercise is compiled first; `None` if the user
 /// stops that.
-fn served(
-    options: &Serve,
-    library: &dyn NodeLibrary,
-    interrupt: &Interrupt,
-) -> Result<Option<Served>> {
+fn served(options: &Serve, interrupt: &Interrupt) -> Result<Option<Served>> {
     let name = options.node.as_deref();
     if let Some(program) = &options.bin {
         let name = name.context("missing node name; try 'splitbrain serve NAME --bin PROGRAM'")?;
@@ -278,7 +272,7 @@ fn served(
         return Ok(compiled.map(|(name, file)| Served { name, program: Program::File(file) }));
     }
     let name = name.context("missing node name; try 'splitbrain serve raft'")?;
-    if name != "raft" && linked(library.case(name))?.flatten().is_none() {
+    if name != "raft" {
         nodes::for_maelstrom(name)?; // compiled here, and not by each server
     }
     let program = if name == "raft" { Program::Store } else { Program::BuiltIn };
@@ -297,8 +291,7 @@ fn built_in(node: &str, folder: &Path) -> Result<Command> {
 fn workload_of(node: &str) -> String {
     let exercise = course::exercises_here().into_iter().find(|(name, _)| *name == node);
     let workload = exercise.map(|(_, workload)| workload.to_owned());
-    let built_in = splitbrain_builder::current_name(node, None);
-    let workload = workload.or_else(|| Some(splitbrain_builder::find(&built_in).ok()??.workload));
+    let workload = workload.or_else(|| Some(splitbrain_builder::find(node).ok()??.workload));
     workload.unwrap_or_else(|| node.into())
 }
 

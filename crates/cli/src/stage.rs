@@ -10,7 +10,6 @@ use splitbrain_course::commands as course;
 use splitbrain_runner::{outputs, read_text};
 use splitbrain_viewer::pieces::Piece;
 
-use crate::node_library::NodeLibrary;
 use crate::nodes::{self, Job};
 
 #[derive(Args, Debug)]
@@ -25,7 +24,7 @@ pub(crate) struct Stage {
 }
 
 /// Writes the film of an order.
-pub(crate) fn stage(options: &Stage, library: &dyn NodeLibrary) -> Result<u8> {
+pub(crate) fn stage(options: &Stage) -> Result<u8> {
     outputs::check(&options.film, &[&options.order], None)?;
 
     let (text, mut file) = (read_text(&options.order)?, &options.order);
@@ -47,5 +46,5 @@ pub(crate) fn stage(options: &Stage, library: &dyn NodeLibrary) -> Result<u8> {
         course::approve_lab(course::Consent::default())?;
         return course::run_exercise(node, &words).map(|()| 0);
     }
-    nodes::run(node, Job::Steps, &words, library)
+    nodes::run(node, Job::Steps, &words)
 }

@@ -54,20 +54,29 @@ fn has(text: &str, part: &str) {
 
 #[test]
 fn a_bug_that_passes_is_compared_with_its_node() {
-    let (desk, bug) = (Desk::new("compare"), "swim/old-suspicion-kills");
+    let (desk, bug) = (Desk::new("compare"), "swim-broadcast/old-suspicion-kills");
     let screen = desk.run(&format!("sim {bug}"), 1);
     has(&screen, "runs passed");
     has(&screen, "worse than swim");
     has(&desk.run("replay latest", 0), "swim-broadcast/old-suspicion");
-    has(&desk.run(&format!("compare swim {bug} --json"), 1), "\"verdict\": \"worse\"");
+    has(&desk.run(&format!("compare swim-broadcast {bug} --json"), 1), "\"verdict\": \"worse\"");
     has(&desk.run("compare swim-broadcast --save old.json --seeds 5..45 --nodes 3", 0), "40 runs");
-    has(&desk.run("compare swim --baseline old.json --luck 1", 0), "its baseline in 40 runs");
+    // The node had this name when it was first released.
+    let baseline = fs::read_to_string(desk.0.join("old.json")).unwrap();
+    fs::write(desk.0.join("old.json"), baseline.replace("swim-broadcast", "swim")).unwrap();
     has(
-        &desk.run("compare swim --baseline old.json --seeds 0..9", 3),
+        &desk.run("compare swim-broadcast --baseline old.json --luck 1", 0),
+        "its baseline in 40 runs",
+    );
+    has(
+        &desk.run("compare swim-broadcast --baseline old.json --seeds 0..9", 3),
         "only covers the seeds 5..45",
     );
-    has(&desk.run("compare swim --baseline old.json --nodes 4", 3), "not tested on the same runs");
-    has(&desk.run("compare swim abd", 3), "but abd implements lin-kv");
+    has(
+        &desk.run("compare swim-broadcast --baseline old.json --nodes 4", 3),
+        "not tested on the same runs",
+    );
+    has(&desk.run("compare swim-broadcast abd", 3), "but abd implements lin-kv");
     fs::write(desk.0.join("notes"), "mine").unwrap();
     has(
         &desk.run("compare swim-broadcast --save notes --seed 0", 3),
@@ -77,41 +86,21 @@ fn a_bug_that_passes_is_compared_with_its_node() {
 }
 
 #[test]
-fn a_former_name_with_its_workload_means_the_old_node() {
-    let desk = Desk::new("formerly");
-    let recipe = include_str!("../../../nodes/swim-broadcast/recipes/passed/23128.json");
-    assert!(recipe.contains(r#""program":"swim","workload":"broadcast""#));
-    fs::write(desk.0.join("old.json"), recipe).unwrap();
-    desk.run("replay old.json", 0);
-    has(&desk.run("sim swim --workload broadcast --seed 0", 0), "swim-broadcast");
-    has(&desk.run("list swim", 0), "membership: SWIM");
-}
+fn a_saved_run_of_a_renamed_node_still_finds_its_bug() {
+    let desk = Desk::new("renamed");
+    let saved = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../nodes");
 
-/// Plays these steps on two nodes, which must end with this status.
-#[track_caller]
-fn played(desk: &Desk, headers: &str, steps: &str, status: i32) -> String {
-    let text = format!("A story\n\nnodes: 2\n{headers}\n\n    {steps}\n");
-    fs::write(desk.0.join("story.txt"), text).expect("the desk can be written");
-    desk.run("demo story.txt", status)
-}
-
-#[test]
-fn a_scenario_means_the_node_that_can_take_its_steps() {
-    let desk = Desk::new("former-steps");
-    let add = r#"c1 asks n1: {"type": "add", "element": 7}; settle; c1 asks n1: read; settle"#;
-    let broadcast = "c1 asks n1: broadcast 7; expire Period of n1; deliver Message to n2 with Ping";
-    for (node, former, old, new) in [
-        ("swim", "swim-broadcast", broadcast, "c1 asks n1: members"),
-        ("or-set", "or-set-g-set", add, "c1 asks n1: add x:1; c1 asks n1: remove x"),
-        ("dynamo", "dynamo-g-set", add, "c1 asks n1: add 1; settle; c1 asks n1: remove 1; settle"),
+    for (old, new, bug) in [
+        ("swim", "swim-broadcast", "ack-before-sync"),
+        ("or-set", "or-set-g-set", "ack-before-sync"),
+        ("dynamo", "dynamo-g-set", "no-sync"),
     ] {
-        let header = format!("node: {node}");
-        has(&played(&desk, &header, old, 0), &format!("note: using {former}"));
-        assert!(!played(&desk, &header, new, 0).contains(former), "{node}");
+        let recipe = fs::read_to_string(saved.join(format!("{new}/recipes/{bug}.json"))).unwrap();
+        assert!(recipe.contains(&format!(r#""program":"{old}/{bug}""#)));
+
+        fs::write(desk.0.join("old.json"), recipe).unwrap();
+        has(&desk.run("replay old.json", 1), &format!("✗ {new}/{bug}"));
     }
-    let errors = played(&desk, "node: swim", "c1 asks n1: broadcast 7; start n1", 3);
-    has(&errors, "is not a valid membership request");
-    has(&errors, "with swim-broadcast (also known as swim): story.txt: line 6");
 }
 
 /// The folder of a node's program in the cache, which is emptied.

@@ -410,7 +410,7 @@ impl<N: OpaqueNode<Api: Judge>> Test<N> {
     }
 
     fn plan(&self, subject: &dyn Subject) -> Plan {
-        self.all_clusters().plan(subject.usual())
+        self.all_clusters().plan(&subject.usual())
     }
 }
 

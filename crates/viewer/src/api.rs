@@ -52,7 +52,6 @@ fn change(site: &Site, parts: &[&str], content: &Value) -> Answer {
             Ok(film) => return Answer::scripted("application/octet-stream", film),
             Err(why) => Err(why),
         },
-        ["stage", "builds"] => stage::build(site, content),
         ["runs"] => branches::start(site, content),
         ["runs", name, "branches"] => {
             run(name).and_then(|path| branches::branch(site, name, &path, content))

@@ -10,7 +10,6 @@
 
 mod api;
 mod branches;
-mod builds;
 mod guide;
 mod incident;
 mod lab;

@@ -2,8 +2,6 @@
 //!
 //! RULES       The index is the only list of the pages. A page's name is its path without `.md`.
 
-pub(crate) mod moved;
-
 use std::sync::LazyLock;
 
 /// The folder of the manual among the sources.

@@ -92,14 +92,13 @@ pub(crate) fn named(name: &str) -> Option<&'static Page> {
     whole.or_else(|| PAGES.iter().find(|page| last_part(page.name) == name))
 }
 
-/// The address that this name opens. Unlike [`named`], it follows the manual's redirects.
+/// The address that this name opens.
 pub(crate) fn resolve(name: &str) -> Option<String> {
     let name = match name {
         "tour" => "preface",
         _ => name.trim_start_matches("/manual/").trim_start_matches("/guide/"),
     };
-    let current = named(name).map(|page| page.address.as_str());
-    current.or_else(|| manual::moved::resolve(name)).map(String::from)
+    named(name).map(|page| page.address.clone())
 }
 
 /// The name of a page that is most similar to this one.
@@ -133,9 +132,6 @@ pub(crate) fn at(wanted: &str) -> Option<String> {
     let wanted = if wanted == "/manual/" { "/manual" } else { wanted };
     let is_wanted = |page: &Page| page.book == Book::Manual && page.address == wanted;
     let Some(at) = PAGES.iter().position(is_wanted) else {
-        if let Some(notice) = manual::moved::notice(wanted) {
-            return Some(framed("Moved", SCRIPTED, SEARCH, &notice, &contents(Book::Manual, "")));
-        }
         return source(wanted.strip_prefix("/source/")?);
     };
     let page = &PAGES[at];
@@ -147,11 +143,10 @@ pub(crate) fn at(wanted: &str) -> Option<String> {
         )
     };
     let body = format!(
-        "{}<div class=\"turn\">{}{}</div>\n{}",
+        "{}<div class=\"turn\">{}{}</div>\n",
         markdown::rendered(&page.path, page.text, address),
         link(at.checked_sub(1), "← ", ""),
         link(Some(at + 1), "", " →"),
-        manual::moved::section_links(wanted),
     );
     Some(framed(&title(page.text), SCRIPTED, SEARCH, &body, &contents(page.book, &page.address)))
 }

@@ -51,8 +51,6 @@ struct File {
 fn files(site: &Site, run: &Path) -> Vec<File> {
     let about = site.about(run).unwrap_or_default();
     let program = about.program.unwrap_or_default();
-    let workload = about.workload.unwrap_or_default();
-    let program = splitbrain_builder::current_name(&program, Some(&workload));
     let exercise = (site.lab.exercises)().into_iter().find(|(name, _)| *name == program);
     let mut all = Vec::new();
     if let Some((name, _)) = exercise.filter(|_| site.is_here() && run.is_dir()) {

@@ -27,8 +27,7 @@ pub(crate) fn text(run: &Kept, lab: Lab) -> Result<String> {
     let fence = "#".repeat(fence(&json));
     _ = write!(text, "#[test]\nfn {name}() {{\n    let recipe = r{fence}\"{json}\"{fence};\n");
     let is_built_in = splitbrain_builder::find(&recipe.program)?.is_some();
-    let program = splitbrain_builder::current_name(&recipe.program, Some(&recipe.workload));
-    let node = match (lab.node_type)(&program)? {
+    let node = match (lab.node_type)(&recipe.program)? {
         Some(node) => Some(node),
         None if is_built_in || is_of_a_program(recipe) => None,
         // If a program tests its own node, the recipe contains the name of the node's type.

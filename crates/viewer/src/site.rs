@@ -13,7 +13,6 @@ use splitbrain_report::trace_file::{self, About, MAGIC};
 use splitbrain_run_files::kept::{self, Kept};
 use splitbrain_search::runs;
 
-use crate::builds::Builds;
 use crate::lab::Lab;
 
 /// The beginning of the names of the runs that the user has made here.
@@ -41,8 +40,6 @@ pub(crate) struct Site {
     pub(crate) lab: Lab,
     /// Held while a run is simulated: one at a time.
     pub(crate) simulating: Mutex<()>,
-    /// The nodes that figures have asked to compile.
-    pub(crate) builds: Builds,
 }
 
 /// A run that was read, with its file and the time of the file.
@@ -64,7 +61,6 @@ impl Site {
             program: std::env::current_exe().unwrap_or_default(),
             lab: Lab::NONE,
             simulating: Mutex::new(()),
-            builds: Builds::default(),
         }
     }
 
@@ -181,11 +177,17 @@ impl Site {
         if let Some(history) = self.history_in(path) {
             return Ok(history.about.clone());
         }
-        match trace_file::about(File::open(trace(path)?)?) {
-            Some(about) => Ok(about),
-            None if path.is_dir() => kept::about_from_verdict(path),
-            None => Ok(self.read(path)?.about.clone()),
+
+        let mut about = match trace_file::about(File::open(trace(path)?)?) {
+            Some(about) => about,
+            None if path.is_dir() => kept::about_from_verdict(path)?,
+            None => self.read(path)?.about.clone(),
+        };
+        if let (Some(program), Some(workload)) = (&mut about.program, &about.workload) {
+            splitbrain_sim::migrate_node_name(program, workload);
         }
+
+        Ok(about)
     }
 }
 

@@ -49,9 +49,7 @@ fn piece(site: &Site, id: &str) -> Result<Piece> {
             let path = site.path(name).with_context(|| format!("no run {name:?}"))?;
             let about = site.about(&path)?;
             let program = about.program.context("this run doesn't record which node it used")?;
-            let workload = about.workload.unwrap_or_default();
-            let node = splitbrain_builder::current_name(&program, Some(&workload));
-            Piece::of_run(&path, &node)?
+            Piece::of_run(&path, &program)?
         }
         _ => return Piece::built_in(id),
     };
@@ -72,18 +70,6 @@ pub(crate) fn film(site: &Site, content: &Value) -> Result<Vec<u8>> {
     record(&site.program, &order, |command| {
         branches::wait_for(command.args(piece.is_exercise.then_some("--exercise")))
     })
-}
-
-/// Compiles the node of a figure or demo in the background, by playing its script once. Returns
-/// the build's status.
-pub(crate) fn build(site: &Site, content: &Value) -> Result<Value> {
-    let Wanted { piece: id, bug, .. } = Wanted::deserialize(content)?;
-    let (piece, program) = (Piece::built_in(&id)?, site.program.clone());
-    let order = piece.order(bug.as_deref(), &json!({ "unjudged": true }))?;
-    let status = site.builds.poll(&bug.unwrap_or(piece.node), move |build| {
-        record(&program, &order, |command| build.run(command)).map(drop)
-    });
-    Ok(json!(status))
 }
 
 /// Passes a `splitbrain stage` command to `run`, and returns the film that it has written.

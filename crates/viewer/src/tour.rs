@@ -4,7 +4,6 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use percent_encoding::percent_decode_str;
 use splitbrain_sources::tour;
 
-use crate::manual::moved;
 use crate::server::Answer;
 
 /// crates/viewer/web/site/host.js reads this tag.
@@ -23,12 +22,7 @@ pub(crate) fn file(name: &str) -> Option<Answer> {
 
 /// A page as a download. The playground saves a win in the Raft game into such a copy.
 pub(crate) fn download(file_name: &str) -> Option<Answer> {
-    let current = match file_name {
-        "clocks.html" => "time.html",
-        "coin.html" => "proof-of-work.html",
-        _ => file_name,
-    };
-    let page = tour::standalone_page(current)?;
+    let page = tour::standalone_page(file_name)?;
     Some(Answer::scripted("application/octet-stream", page).saved_as(file_name.into()))
 }
 
@@ -56,15 +50,10 @@ fn picture(path: &str) -> Option<Answer> {
 }
 
 fn page(name: &str) -> Option<Answer> {
-    let (chapter, file_name) = match name {
-        "" | "index" | "preface" => ("preface", "index.html".into()),
-        _ => (name, format!("{name}.html")),
+    let file_name = match name {
+        "" | "preface" => "index.html".into(),
+        _ => format!("{name}.html"),
     };
-    // Some sections have moved to the manual, which the tour itself doesn't have.
-    let moves = moved::section_links(&format!("/guide/{chapter}"));
     let page = tour::file(&file_name)?.replacen(NO_HOST, HOST, 1);
-    Some(Answer::tour(
-        "text/html; charset=utf-8",
-        page.replacen("</main>", &(moves + "</main>"), 1),
-    ))
+    Some(Answer::tour("text/html; charset=utf-8", page))
 }

@@ -1,8 +1,6 @@
 /** The script of the manual's pages in `splitbrain view`. */
-import { followMove } from './moved.js';
 import { SearchBox, searchOnServer } from './search-box.js';
 
-followMove();
 new SearchBox(searchOnServer);
 
 // Beside the text, the table of contents scrolls by itself. It begins at the entry of this page.

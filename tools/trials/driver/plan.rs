@@ -261,7 +261,7 @@ fn accusations(node: &Node) -> Result<Vec<PathBuf>> {
     let mut mine = Vec::new();
     for file in files(&format!("nodes/{}/recipes/passed", folder_of(node)))? {
         let recipe = splitbrain_runner::read_recipe(&file)?;
-        if splitbrain_builder::current_name(&recipe.program, Some(&recipe.workload)) == node.name {
+        if recipe.program == node.name {
             mine.push(file);
         }
     }

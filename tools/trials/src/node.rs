@@ -70,7 +70,7 @@ impl<'a> Tried<'a> {
 
     /// The clusters of `splitbrain sim`.
     pub(crate) fn plan(&self) -> Plan {
-        Plan { threads: 1, ..self.program.clusters.plan(self.subject().usual()) }
+        Plan { threads: 1, ..self.program.clusters.plan(&self.subject().usual()) }
     }
 
     /// A cluster with the same random choices as on the command line.

@@ -5,8 +5,7 @@ use serde_json::Value;
 
 use super::contents::{Chapter, Contents};
 use super::frame::{Frame, Neighbour, Page};
-use super::moved::Moves;
-use super::{Files, cases, data_script, highlight, lesson, search};
+use super::{Files, cases, data_script, highlight, lesson, migration, search};
 use crate::tree::Tree;
 
 const PLAYGROUND: &str = "<body class=\"alone\">\n\
@@ -33,9 +32,8 @@ pub(super) fn all(tree: &Tree) -> Result<Files> {
     let playground = Page { file: "stage.html", title: "Playground", assets, ..Page::default() };
     files.insert(playground.file.into(), frame.with_body(&playground, PLAYGROUND));
 
-    let is_in_guide = |file: &str| !file.starts_with("manual/");
-    Moves::read(tree, |old, new| is_in_guide(old) && is_in_guide(new))?.apply(&frame, &mut files);
     let mut files = highlight::apply(tree, &files)?;
+    files.extend(migration::pages());
     files.insert("assets/search.js".into(), data_script("search", &search_index(tree)?.into()));
     files.insert("assets/cases.js".into(), data_script("cases", &cases::all(tree, &contents)?));
     let flashcards = contents.chapters.iter().flat_map(cases::flashcards).collect();

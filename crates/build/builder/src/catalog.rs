@@ -5,7 +5,6 @@ use serde::Deserialize;
 
 use crate::exercise;
 use crate::patch::{BUG_LINES_MAX, Patch};
-use crate::released_names::ReleasedNames;
 
 /// A built-in node, or a copy of one with a patch.
 #[derive(Clone, Debug)]
@@ -30,9 +29,8 @@ pub struct Node {
     pub patch: Option<Patch>,
     /// The exercise whose solution it is, if there is one.
     pub exercise: Option<String>,
-    pub(crate) released_names: ReleasedNames,
-    /// The name of its original in earlier releases, if another node has that name now.
-    formerly: Option<String>,
+    /// A node that is built from the same modules, so that its patches apply to this one, too.
+    shares_bugs_of: Option<String>,
     /// Whether its original is only a model for the explorer.
     is_model: bool,
     order: u32,
@@ -83,9 +81,7 @@ struct Description {
     #[serde(default)]
     breaks: Vec<String>,
     exercise: Option<String>,
-    #[serde(default)]
-    released_names: ReleasedNames,
-    formerly: Option<String>,
+    shares_bugs_of: Option<String>,
     #[serde(flatten)]
     settings: toml::Table,
 }
@@ -144,7 +140,7 @@ pub fn all() -> Result<Vec<Node>> {
 pub fn find(name: &str) -> Result<Option<Node>> {
     match name.split_once('/') {
         Some((node, name)) => match copy(node, name, &original)? {
-            None => moved_copy(node, name),
+            None => shared_copy(node, name),
             found => Ok(found),
         },
         None if splitbrain_sources::text(&description_of(name)).is_none() => Ok(None),
@@ -152,34 +148,12 @@ pub fn find(name: &str) -> Result<Option<Node>> {
     }
 }
 
-/// Today's name of what was called `name` when it served `workload`. Without a workload, the oldest
-/// meaning of the name counts. Most names have never changed, and stay as they are.
-pub fn current_name(name: &str, workload: Option<&str>) -> String {
-    let (node, copy) = name.split_at(name.find('/').unwrap_or(name.len()));
-    let old = formerly(node).filter(|old| workload.is_none_or(|it| it == old.workload));
-    let renamed = old.map(|old| old.name + copy);
-    renamed.filter(|it| matches!(find(it), Ok(Some(_)))).unwrap_or_else(|| name.into())
-}
+/// A copy of a node with a patch from the directory of another one.
+fn shared_copy(node: &str, name: &str) -> Result<Option<Node>> {
+    let Some(variant) = find(node)? else { return Ok(None) };
+    let Some(folder) = &variant.shares_bugs_of else { return Ok(None) };
 
-/// The node that had this name in earlier releases.
-fn formerly(name: &str) -> Option<Node> {
-    // Many commands ask, so only the description that fits is parsed.
-    let line = format!("\nformerly = {name:?}");
-    splitbrain_sources::files().find_map(|(path, text)| {
-        let folder = path.strip_prefix("nodes/")?.strip_suffix("/node.toml")?;
-        text.contains(&line).then(|| original(folder).ok())?
-    })
-}
-
-/// A copy of a renamed node: one that is called by its former name, or one whose patch has stayed
-/// in the folder with that name.
-fn moved_copy(node: &str, name: &str) -> Result<Option<Node>> {
-    if let Some(old) = formerly(node) {
-        return copy(&old.name, name, &original);
-    }
-    let Some(old) = find(node)? else { return Ok(None) };
-    let Some(folder) = &old.formerly else { return Ok(None) };
-    let copy = copy(folder, name, &|_| Ok(old.clone()))?;
+    let copy = copy(folder, name, &|_| Ok(variant.clone()))?;
     Ok(copy.map(|copy| Node { name: format!("{node}/{name}"), ..copy }))
 }
 
@@ -253,14 +227,9 @@ impl Node {
             source,
             breaks,
             exercise,
-            released_names,
-            formerly,
+            shares_bugs_of,
             mut settings,
         } = keys.try_into()?;
-        ensure!(
-            exercise.is_some() || released_names.is_empty(),
-            "`released_names` requires `exercise`"
-        );
         settings.remove("concordance"); // for `cargo xtask concordance`
         let mut function = |key: &str| {
             let path = settings.get_mut("explore")?.as_table_mut()?.remove(key)?;
@@ -278,8 +247,7 @@ impl Node {
             original: name.into(),
             patch: None,
             exercise,
-            released_names,
-            formerly,
+            shares_bugs_of,
             is_model: kind == Kind::Model,
             order,
             paths,
@@ -366,13 +334,6 @@ mod tests {
     }
 
     #[test]
-    fn released_names_require_an_exercise() {
-        let text = format!("{DESCRIPTION}[released_names]\nNew = \"Old\"\n");
-        let error = Node::described("a", &text).unwrap_err();
-        assert_eq!(error.to_string(), "`released_names` requires `exercise`");
-    }
-
-    #[test]
     fn a_wrong_header_is_refused() {
         for (headers, why) in [
             ("", "`# engine: ...` is missing"),
@@ -386,24 +347,20 @@ mod tests {
     }
 
     #[test]
-    fn a_former_name_with_its_workload_finds_the_renamed_node_and_its_copies() {
+    fn a_variant_takes_the_patches_of_the_node_whose_bugs_it_shares() {
         let all = all().unwrap();
-        for old in all.iter().filter(|node| node.patch.is_none()) {
-            let Some(former) = &old.formerly else { continue };
-            let new = find(former).unwrap().unwrap();
-            assert_eq!(current_name(former, Some(&new.workload)), *former);
-            assert_eq!(current_name(former, None), old.name);
-            let family = all.iter().filter(|it| [former, &old.name].contains(&&it.original));
-            for node in family.filter(|node| node.exercise.is_none()) {
-                let stored = node.name.replacen(&old.name, former, 1);
-                assert!(find(&stored).unwrap().is_some(), "{stored}");
-                let found = find(&current_name(&stored, Some(&old.workload))).unwrap().unwrap();
-                assert_eq!((&found.original, &found.workload), (&old.name, &old.workload));
-                assert_eq!(found.header("mistake"), node.header("mistake"));
-            }
-        }
-        for name in ["echo", "swim/mine", "./node.py", ""] {
-            assert_eq!(current_name(name, None), name);
+        let shared = |variant: &Node| {
+            let bugs = all.iter().filter(|it| it.patch.is_some());
+            let bugs = bugs.filter(|it| Some(&it.original) == variant.shares_bugs_of.as_ref());
+            Vec::from_iter(bugs.map(|it| it.name.replacen(&it.original, &variant.name, 1)))
+        };
+
+        let names = Vec::from_iter(all.iter().filter(|it| it.patch.is_none()).flat_map(shared));
+        assert!(names.contains(&"swim-broadcast/does-not-object".into()));
+        for name in names {
+            let copy = find(&name).unwrap().unwrap();
+            assert!(name.starts_with(&format!("{}/", copy.original)), "{name}");
+            crate::Sources::of(&copy).unwrap();
         }
     }
 

@@ -18,7 +18,6 @@ mod exercise;
 mod marks;
 mod patch;
 mod plant;
-mod released_names;
 mod sources;
 pub mod topics;
 
@@ -31,7 +30,7 @@ mod program;
 pub mod through_cargo;
 pub mod workspace;
 
-pub use catalog::{Kind, Node, all, current_name, find};
+pub use catalog::{Kind, Node, all, find};
 pub use exercise::node_type;
 pub use library::{Library, Progress, Speed, progress_of};
 pub use marks::{Unmarked, at_stage, at_step, unmarked};

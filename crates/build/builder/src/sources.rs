@@ -117,11 +117,9 @@ impl Sources {
 
     fn of_exercise(node: &Node, name: &str) -> Result<Self> {
         let (module, mut text) = (exercise::module(name), exercise::solution(name)?);
-        node.released_names.check(&text)?;
         if let Some(patch) = &node.patch {
             text = patch.apply(&text).map_err(|why| anyhow!(why))?;
         }
-        let text = node.released_names.restore(&text);
         Ok(Self {
             files: [(format!("{module}.rs"), exercise::as_module(&text)?)].into(),
             // The course lints it.
@@ -192,28 +190,6 @@ mod tests {
         let text = "use splitbrain_algorithms::a::{B, c};\n// splitbrain_algorithms::d\n\
                     use splitbrain_algorithms::{\n    e::{f, g},\n    h,\n};\n";
         assert_eq!(imports(text), ["a", "e", "h"]);
-    }
-
-    #[test]
-    fn exercise_nodes_and_their_bugs_keep_their_released_names() {
-        let nodes = crate::all().unwrap();
-        for (name, released) in [
-            ("raft-snapshots", "Elect { term: u64, log: Mark }"),
-            ("raft-snapshots", "Saved { term, vote, snapshot }"),
-            ("raft-snapshots", "Append { round, after, entries, committed, .. }"),
-            ("raft-snapshots", "\"one command in each place: "),
-            ("raft-snapshots", "\"the entry in place {place} was discarded\""),
-            ("resharding", "Ask { id: RequestId, request: Request }"),
-            ("swim", "Probe { target: NodeId, news: Updates }"),
-            ("view-change", "Timer::Silence"),
-        ] {
-            assert!(!exercise::solution(name).unwrap().contains(released), "{name}: {released}");
-            let family = nodes.iter().filter(|node| node.exercise.as_deref() == Some(name));
-            assert!(family.clone().count() > 1, "{name}");
-            for node in family {
-                assert!(Sources::of(node).unwrap().mention(released), "{}: {released}", node.name);
-            }
-        }
     }
 
     #[test]

@@ -1,21 +1,17 @@
 //! The stories that everyone should know: the scenarios in `demos/scenarios/`, built into the program.
 
 use std::io::{self, IsTerminal, Write as _};
-use std::path::Path;
 use std::process::Stdio;
 
 use anyhow::{Context, Result, anyhow, bail};
 use console::{Key, Term};
-use splitbrain_builder::current_name;
 use splitbrain_explore::Scenario;
 use splitbrain_report::Colour;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::play::Told;
-use splitbrain_search::{Session, runs, write_err, write_out};
+use splitbrain_search::{Session, write_out};
 
 use crate::lab::LAB;
-use crate::missing::linked;
-use crate::node_library::NodeLibrary;
 use crate::nodes::{self, Job};
 
 /// The file extension of scenarios.
@@ -82,60 +78,15 @@ pub(super) fn play<'a>(
     text: &'a str,
     node: Option<&str>,
     is_kept: bool,
-    library: &dyn NodeLibrary,
 ) -> Result<Story<'a>> {
     let scenario = Scenario::parse(text).map_err(|error| anyhow!("{name}: {error}"))?;
-    let tell = |node: &str, is_kept| told((name, text, &scenario), node, is_kept, library);
-    let node = node.unwrap_or(&scenario.node);
-    let former = current_name(node, None);
-    if former == node {
-        let told = tell(node, is_kept)?;
-        return Ok(Story { name, text, scenario, told });
-    }
-    let (meant, told) = meant(&scenario, [node, &former], |node| tell(node, false))?;
-    if meant != node {
-        write_err(&format!(
-            "note: using {meant} (also known as {node}), which matches this scenario\n"
-        ))?;
-    }
-    let told = if is_kept { tell(meant, true)? } else { told };
+    let told = told(name, text, node.unwrap_or(&scenario.node), is_kept)?;
     Ok(Story { name, text, scenario, told })
 }
 
-/// The node that a scenario means, and its story, if two nodes have had its name. A scenario names
-/// no workload, so the steps decide. It means today's node, unless only the former one can take its
-/// steps, or shows the finding that it announces. So no unexpected finding is hidden.
-fn meant<'a>(
-    scenario: &Scenario,
-    [node, former]: [&'a str; 2],
-    tell: impl Fn(&str) -> Result<Told>,
-) -> Result<(&'a str, Told)> {
-    match tell(node) {
-        Ok(told) if told.is_as_told || scenario.finds.is_none() => Ok((node, told)),
-        Ok(told) => Ok(match tell(former) {
-            Ok(old) if old.is_as_told => (former, old),
-            _ => (node, told),
-        }),
-        Err(error) => match tell(former) {
-            Ok(old) => Ok((former, old)),
-            Err(old) if old.to_string() == error.to_string() => Err(error),
-            Err(old) => bail!("{error:#}\n  with {former} (also known as {node}): {old:#}"),
-        },
-    }
-}
-
 /// Plays a scenario with this node.
-fn told(
-    (name, text, scenario): (&str, &str, &Scenario),
-    node: &str,
-    is_kept: bool,
-    library: &dyn NodeLibrary,
-) -> Result<Told> {
+fn told(name: &str, text: &str, node: &str, is_kept: bool) -> Result<Told> {
     let style = Session::here(false).style;
-    if let Some(case) = linked(library.player(node))? {
-        let runs = is_kept.then_some(Path::new(runs::RUNS));
-        return Ok(Told::of(name, scenario, &*case, style, runs)?);
-    }
     let mut program = nodes::command(node, Job::Steps)?;
     program.args(["play", "/dev/stdin", "--json", &format!("--name={name}")]);
     program.args((style.colour == Colour::Ansi).then_some("--colour"));
@@ -213,24 +164,5 @@ mod tests {
     #[test]
     fn the_order_names_only_scenarios_that_exist() {
         assert_eq!(titles().map(|(name, _)| name).take(ORDER.len()).collect::<Vec<_>>(), ORDER);
-    }
-
-    #[test]
-    fn the_former_node_is_meant_if_only_it_shows_the_announced_finding() {
-        let check = |finds: Option<&str>, [new, old]: [Option<&str>; 2], expected: &str| {
-            let mut scenario = Scenario::parse("A story\n\nnode: new\nnodes: 1\n").unwrap();
-            scenario.finds = finds.map(String::from);
-            let tell = |node: &str| {
-                let found = if node == "new" { new } else { old };
-                let (finding, is_as_told) = (found.map(String::from), found == finds);
-                Ok(Told { pages: Vec::new(), finding, is_as_told, run: None })
-            };
-            assert_eq!(meant(&scenario, ["new", "old"], tell).unwrap().0, expected);
-        };
-        let (of_cart, of_set) = (Some("CART-LOST"), Some("SET-LOST"));
-        check(of_set, [of_cart, of_set], "old");
-        check(of_cart, [of_cart, of_set], "new");
-        check(of_cart, [None, None], "new");
-        check(None, [of_cart, None], "new");
     }
 }

@@ -16,8 +16,7 @@ use splitbrain_viewer::pieces::Piece;
 
 use super::stories::turn_pages;
 use crate::lab::LAB;
-use crate::missing::linked;
-use crate::node_library::NodeLibrary;
+use crate::linked;
 use crate::nodes::{self, Job};
 
 /// The name of the demo, and its title.
@@ -34,7 +33,7 @@ const COLUMNS: usize = 80;
 const CHART_LINES: usize = 10;
 
 /// Plays the demo. `node` is a gateway to try in place of the cure.
-pub(super) fn play(node: Option<&str>, is_viewed: bool, library: &dyn NodeLibrary) -> Result<u8> {
+pub(super) fn play(node: Option<&str>, is_viewed: bool) -> Result<u8> {
     let piece = Piece::built_in(PIECE)?;
     if is_viewed {
         let bug = node.map(|node| if node == piece.node { "" } else { node });
@@ -43,12 +42,9 @@ pub(super) fn play(node: Option<&str>, is_viewed: bool, library: &dyn NodeLibrar
         let bug = bug.map(|bug| format!("&bug={bug}")).unwrap_or_default();
         return splitbrain_viewer::show_piece(&format!("{PIECE}{bug}"), LAB);
     }
-    let storm = header(
-        &piece,
-        piece.plant.as_deref().context("the demo's planted bug is missing")?,
-        library,
-    )?;
-    let cure = header(&piece, node.unwrap_or(&piece.node), library)?;
+    let storm =
+        header(&piece, piece.plant.as_deref().context("the demo's planted bug is missing")?)?;
+    let cure = header(&piece, node.unwrap_or(&piece.node))?;
     let paragraphs = storm["paragraphs"].as_array().context("the demo's narration is missing")?;
     // The last paragraph is about the controls of the stage.
     let told = paragraphs.iter().rev().skip(1).rev().filter_map(|it| it[1].as_str());
@@ -75,9 +71,9 @@ fn page(text: &str, header: &Value) -> Result<String> {
 }
 
 /// The header of the film that this node makes of the piece.
-fn header(piece: &Piece, node: &str, library: &dyn NodeLibrary) -> Result<Value> {
+fn header(piece: &Piece, node: &str) -> Result<Value> {
     let order = json!({ "node": node, "source": piece.source, "play": {} }).to_string();
-    let film = if let subject @ Some(_) = linked(library.subject(node))? {
+    let film = if let subject @ Some(_) = linked::subject(node)? {
         splitbrain_runner::stage::film(&Program { subject, ..nodes::program(node) }, &order)?
     } else {
         let name = format!("splitbrain-demo-{}", std::process::id());

@@ -233,7 +233,10 @@ fn folders_of_version_1_open_whole() {
     let pairs = [("count", "2"), ("key1", "value1+"), ("key4", "value4"), ("key5", "$-1")];
     read_all(&mut servers.client(0), &pairs.map(|(key, value)| (key.into(), value.into())).into());
     assert_eq!(servers.client(1).ask("dbsize"), ":5");
-    until(|| servers.client(2).ask("scan 0") == "*2");
+    until(|| {
+        let identity = fs::read_to_string(servers.data(2).join("server.json")).unwrap();
+        !identity.contains("\"old\"") && !identity.contains("\"open\"")
+    });
     // Now the cluster has an id, and such a folder may be of any cluster.
     servers.stop(2);
     copy(&old.join("n3"), &servers.data(2));

@@ -406,18 +406,33 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_gets_its_id_when_no_server_speaks_version_1() {
-        let [first, second] = [0, 1].map(|me| Greeting::of_store(NodeId(me), ClusterId::Old));
-        let mut servers = pair([first, Greeting::new("raft", NodeId(1), None)]);
-        assert_eq!(exchange(&mut servers, b"hello"), Ok(()));
-        assert_eq!(servers[0].cluster(), ClusterId::Old);
-        // The second server is updated. It even keeps its connection from the first one.
-        servers[1].greeting = second;
-        servers[1].links.values_mut().for_each(Link::redial);
+    fn servers_with_data_but_no_id_agree_on_one() {
+        let mut servers = pair([0, 1].map(|me| Greeting::of_store(NodeId(me), ClusterId::Old)));
         while servers.iter().any(|server| server.cluster() != ClusterId::Known(7)) {
             assert_eq!(exchange(&mut servers, b"hello"), Ok(()));
         }
-        assert_eq!(exchange(&mut servers, &vec![1; 20 << 20]), Ok(()), "too long for version 1");
+        assert_eq!(exchange(&mut servers, &vec![1; 20 << 20]), Ok(()));
+    }
+
+    #[test]
+    fn a_peer_that_cannot_read_the_greeting_needs_an_upgrade() {
+        use std::io::Write as _;
+
+        let old = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let greeting = Greeting::of_store(NodeId(0), ClusterId::Old);
+        let mut net =
+            Net::open(greeting, (Ipv4Addr::LOCALHOST, 0).into(), Reach::Loopback).unwrap();
+        net.meet(&[(NodeId(1), old.local_addr().unwrap().into())].into(), BTreeSet::new());
+        net.wait(Duration::ZERO).unwrap();
+
+        // This is how a server with version 1 of the protocol responds.
+        let (mut connection, _) = old.accept().unwrap();
+        connection.write_all(b"-this is n2 of raft\n").unwrap();
+        while net.links[&1].troubles().is_empty() {
+            net.wait(Duration::from_millis(1)).unwrap();
+        }
+
+        assert!(net.links[&1].troubles()[0].ends_with(greeting::UPGRADE));
     }
 
     #[test]

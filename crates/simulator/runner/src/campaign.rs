@@ -137,7 +137,7 @@ impl Campaign {
         let begun = Instant::now();
         let (subject, clusters) = (program.subject()?, self.clusters.or(&program.clusters));
         expect_workload(subject.name(), subject.workload(), self.workload.as_deref())?;
-        let plan = Plan { shrink_budget: 0, ..clusters.plan(subject.usual()) };
+        let plan = Plan { shrink_budget: 0, ..clusters.plan(&subject.usual()) };
         let campaign = result_file::Campaign::of(subject, &clusters, program.sources.as_deref())?;
         if subject.deployments().iter().flat_map(|it| &it.limits).any(|limit| !limit.required) {
             write_err("note: campaigns skip optional performance limits; use sim to check them\n")?;

@@ -305,7 +305,7 @@ mod tests {
 
     #[test]
     fn longer_and_larger_clusters_may_have_more_events() {
-        let events = |asked: Clusters| asked.plan(Config::standard()).config.events_max;
+        let events = |asked: Clusters| asked.plan(&Config::standard()).config.events_max;
         let usual = Clusters::default;
         assert_eq!(events(usual()), Config::standard().events_max);
         assert!(events(Clusters { operations: Some(360_000), ..usual() }) > 1_000_000_000);

@@ -74,7 +74,7 @@ pub(crate) fn plan(
         clusters.seeds.get_or_insert(0..clusters.count().max(least_seeds * WITH_TRAITS));
     }
     if !is_under_load(all) {
-        return Ok(clusters.plan(own.usual()));
+        return Ok(clusters.plan(&own.usual()));
     }
     if let Some(option) = typed(&NOT_UNDER_LOAD) {
         bail!("--{option} cannot be used in a load test; set the load with --rate");
@@ -91,7 +91,7 @@ pub(crate) fn plan(
         clusters.seeds.get_or_insert(0..(few * all.len() as u64).max(least_seeds));
     }
     clusters.variety.get_or_insert(Variety::None);
-    Ok(clusters.plan(usual))
+    Ok(clusters.plan(&usual))
 }
 
 /// What these options ask of a search. `account` has what is known to have no effect.

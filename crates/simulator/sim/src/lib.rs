@@ -39,6 +39,7 @@ pub use recipe::declared::Declared;
 pub use recipe::faults::FaultPlan;
 pub use recipe::latency::Latency;
 pub use recipe::links::{Burst, Links, Sent, Timed};
+pub use recipe::migration::migrate_node_name;
 pub use recipe::processes::{Installed, Processes};
 pub use recipe::promises::{Duty, Tolerance};
 pub use recipe::{Planned, Recipe, RecipeError, deployment};

@@ -16,6 +16,7 @@ pub mod deployment;
 pub(crate) mod faults;
 pub(crate) mod latency;
 pub(crate) mod links;
+pub(crate) mod migration;
 pub(crate) mod processes;
 pub(crate) mod promises;
 
@@ -252,7 +253,11 @@ impl Recipe {
         if head.format != FORMAT || head.version != VERSION {
             return Err(RecipeError::Version { format: head.format, version: head.version });
         }
-        let recipe: Self = serde_json::from_str(text).map_err(|error| place(&error))?;
+        let mut recipe: Self = serde_json::from_str(text).map_err(|error| place(&error))?;
+        let is_command = recipe.processes.is_some() || !recipe.arguments.is_empty();
+        if !is_command {
+            migration::migrate_node_name(&mut recipe.program, &recipe.workload);
+        }
         recipe.check()?;
         Ok(recipe)
     }

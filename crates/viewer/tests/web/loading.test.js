@@ -1,6 +1,6 @@
-/** The guide under `splitbrain view` on a machine without Rust, and the route that compiles. */
+/** The guide under `splitbrain view` on a machine without Rust. */
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -9,16 +9,6 @@ import { Reader } from './scaling-reader.js';
 import { PROGRAM, served } from './served.js';
 import { readPage } from './tour-assets.js';
 import { figure, find, loadFigures, shareWin, winGame } from './tour-reader.js';
-
-/** Stands in for Cargo. It reports some progress, waits for the test, and then fails. */
-const SLOW_CARGO = `#!/bin/sh
-[ "$1" = build ] || exit 0
-until [ -e "$0.stop" ]; do
-  echo 'Building [=>  ] 12/38: syn' >&2
-  /bin/sleep 0.5
-done
-echo 'the disk is full' >&2
-exit 101`;
 
 const folder = mkdtempSync(join(tmpdir(), 'splitbrain-loading-'));
 let page, site;
@@ -65,41 +55,21 @@ test('every kind of figure loads, and nothing is compiled', async () => {
   }
   await open('/stage.html#piece=demo/stale-read');
   await page.until(`${find('.screen')}?.picture`);
-  assert.deepEqual(page.requests.filter(url => /api\/v1\/stage(\/builds)?$/.test(url)), []);
+  assert.deepEqual(page.requests.filter(url => /api\/v1\/stage$/.test(url)), []);
   assert.deepEqual(page.problems, []);
 });
 
 test("the guide's files are those of the tour", async () => {
   for (const name of ['assets/guide.js', 'assets/nodes.js', 'retries.html']) {
     const served = await (await fetch(`${site.address}/guide/${name}`)).text();
-    const withoutHost = served.replace('content="view"', 'content=""').replace(/<a hidden.*\n/g, '');
-    assert.ok(withoutHost === readPage(name).replace(/<a hidden.*\n/g, ''), name);
+    const withoutHost = served.replace('content="view"', 'content=""');
+    assert.ok(withoutHost === readPage(name), name);
   }
-});
-
-test('a build through the API reports its progress, and can be retried', { timeout: 600_000 }, async () => {
-  await open('/stage.html');
-  const reaches = state => page.run(`import('/web/api.js').then(async ({ post }) => {
-    for (;;) {
-      const response = await post('/api/v1/stage/builds', { piece: 'figure/g-counter', bug: null });
-      const status = await response.text();
-      if (status.includes(${JSON.stringify(state)})) return;
-      await new Promise(resolve => setTimeout(resolve, 100));
-    }
-  })`);
-  await reaches('no-rust');
-  writeFileSync(join(folder, 'rustc'), '#!/bin/sh\n', { mode: 0o755 });
-  writeFileSync(join(folder, 'cargo'), SLOW_CARGO, { mode: 0o755 });
-  await reaches('[12,38]');
-  writeFileSync(join(folder, 'cargo.stop'), '');
-  await reaches('the disk is full');
-  rmSync(join(folder, 'cargo.stop'));
-  await reaches('[12,38]');
 });
 
 test('only modules and tour pages can be downloaded', async () => {
   const status = async path => (await fetch(`${site.address}/${path}`)).status;
-  for (const path of ['stage/nodes.wasm.gz', 'tour/raft.html', 'tour/clocks.html', 'tour/coin.html']) {
+  for (const path of ['stage/nodes.wasm.gz', 'tour/raft.html']) {
     assert.equal(await status(path), 200, path);
   }
   for (const path of ['stage/missing.wasm.gz', 'stage/guide.wasm.gz', 'tour/missing.html']) {

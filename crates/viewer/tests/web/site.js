@@ -58,18 +58,6 @@ test('one search finds the guide and the manual, from either of them', async () 
   }
 });
 
-test('an old address lands on the section that replaced it', async () => {
-  for (const [old, heading] of [
-    ['manual/test/failover.html', 'Failovers'],
-    ['manual/test/failover.html#limits', 'Failover limits'],
-    ['findings-objects.html#lin-lost-write', 'LIN-LOST-WRITE'],
-    ['preface.html#six-ideas', 'Six ideas'],
-  ]) {
-    await open(old, find(':target'));
-    assert.equal(await page.run(`${find(':target')}.textContent`), heading);
-  }
-});
-
 test('a page of the manual can be saved as one file', async () => {
   await open('manual/test/node.html');
   await page.run('void (URL.createObjectURL = file => ((window.saved = file), "#"))');

@@ -180,17 +180,10 @@ for (const start of [chromium, firefox]) describe(start.name, () => {
 
   if (start === firefox) return;
 
-  it('opens the addresses of the released tour', async () => {
-    for (const [old, current] of [
-      ['clocks.html#a-counter-is-enough', 'time.html#a-counter-is-enough'],
-      ['coin.html', 'proof-of-work.html'],
-      ['index.html#majorities-overlap', 'big-picture.html#majorities-overlap'],
-      ['raft.html#the-game-break-raft', 'raft.html#the-game-break-raft'],
-    ]) {
-      await open(old);
-      await isAt(current);
+  it('opens a link to a run on a page that no longer exists', async () => {
+    for (const link of ['clocks.html#piece=figure/fast-clock', 'coin.html#piece=demo/double-spend']) {
+      await page.open(new URL(link, TOUR).href, `${find('.screen')}?.picture`);
     }
-    await page.open(new URL('clocks.html#piece=figure/fast-clock', TOUR).href, `${find('dialog .screen')}?.picture`);
   });
 
   it("shows the game's switches, and keeps its stars and place", async () => {

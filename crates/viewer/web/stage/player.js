@@ -2,6 +2,7 @@
 import { refusal } from '../api.js';
 import { STEP, pace, readFilm } from './film.js';
 import { Memory } from './memory.js';
+import { migratedMove } from './migration.js';
 import { loadViews } from './scenery.js';
 import { playTurn, turnEnd, turnLength } from './turns.js';
 
@@ -89,7 +90,7 @@ export class Player {
       until: time,
       moves: link
         .getAll('move')
-        .map(it => [whole(it.split(' ')[0]), it.slice(it.indexOf(' ') + 1)]),
+        .map(it => [whole(it.split(' ')[0]), migratedMove(piece, it.slice(it.indexOf(' ') + 1))]),
     };
     for (const name of SETTINGS)
       if (link.has(name)) play[name] = Math.min(whole(link.get(name)), 1000);

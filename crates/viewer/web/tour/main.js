@@ -2,7 +2,6 @@
 import { refusal } from '../api.js';
 import { enableCases } from '../cases/mount.js';
 import { fill, h } from '../dom.js';
-import { followMove } from '../moved.js';
 import { SearchBox, searchOnServer } from '../search-box.js';
 import { download, embeddedFragment } from '../stage/share.js';
 import { enableFigures } from './figures.js';
@@ -29,11 +28,7 @@ function startPlayground() {
 
 function startLesson() {
   enableLinks();
-  if (!isStandalone()) {
-    followMove();
-    addEventListener('hashchange', followMove);
-    new SearchBox(host() === 'view' ? searchOnServer : searchInPage);
-  }
+  if (!isStandalone()) new SearchBox(host() === 'view' ? searchOnServer : searchInPage);
   revealTarget();
   enableFigures();
   void enableCases();

@@ -4,8 +4,6 @@
 pub(crate) const HEAD: usize = 4;
 /// The maximum length of a message. A state ends with all answers that clients may still need.
 pub(super) const BYTES_MAX: usize = 1 << 30;
-/// The same in version 1 of the protocol.
-pub(super) const FIRST_BYTES_MAX: usize = 12 << 20;
 
 /// Appends a message with its length.
 pub(super) fn write(message: &[u8], to: &mut Vec<u8>) {

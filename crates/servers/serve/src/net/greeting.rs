@@ -5,15 +5,14 @@
 //! IDEA        A cluster has a random id. Its first member draws it, when all others have said that
 //!             they have none. A server without an id takes the first one by which it is greeted.
 //! RULES       1. Servers with different ids do not talk.
-//!             2. So an id also means that all members have spoken version 2. Until then, a server
-//!                talks with servers of version 1, and sends nothing that they cannot read.
-//!             3. A server whose data is of version 1 takes an id only after it was greeted without
+//!             2. Servers with different versions of the protocol do not talk.
+//!             3. A server with data but no id takes one only after it was greeted without
 //!                one. Otherwise it was not there when the id was drawn, and may be of any cluster.
 //!             4. A server names its own address. Its peer may have missed that it has joined, and
 //!                could never answer it otherwise.
 //! MESSAGES    `SPLITBRAIN 2 SERVICE NODES FROM TO CLUSTER ADDRESS`. The answer is `+OK CLUSTER`,
 //!             or `-` and a reason. NODES is `any` if the number of servers may change. ADDRESS may
-//!             be missing. Version 1 has neither CLUSTER nor ADDRESS.
+//!             be missing.
 
 use std::fmt;
 use std::str::FromStr;
@@ -23,6 +22,10 @@ use splitbrain_core::NodeId;
 use crate::Address;
 
 const MAGIC: &[u8] = b"SPLITBRAIN ";
+const VERSION: &str = "2";
+/// What to do about a peer with another version of the protocol.
+pub(super) const UPGRADE: &str =
+    "the servers use different protocol versions; stop them all, and upgrade them together";
 const GREETING_MAX: usize = 400;
 
 /// What a server knows of the id of its cluster.
@@ -43,8 +46,7 @@ pub(crate) struct Greeting {
     nodes: Option<u16>,
     /// The server itself.
     pub(super) from: NodeId,
-    /// `None` in version 1.
-    pub(super) cluster: Option<ClusterId>,
+    pub(super) cluster: ClusterId,
     /// Where the others find it (rule 4).
     pub(super) address: Option<Address>,
 }
@@ -100,29 +102,20 @@ impl FromStr for ClusterId {
 impl Greeting {
     /// The greeting of a server whose cluster has no id.
     pub(crate) fn new(service: &str, from: NodeId, nodes: Option<u16>) -> Self {
-        Self { service: service.into(), nodes, from, cluster: None, address: None }
+        Self { service: service.into(), nodes, from, cluster: ClusterId::Open, address: None }
     }
 
     /// The greeting of a server of the store.
     pub(crate) fn of_store(from: NodeId, cluster: ClusterId) -> Self {
-        Self { cluster: Some(cluster), ..Self::new("raft", from, None) }
-    }
-
-    /// The same greeting in version 1, unless that is not allowed any more (rule 2).
-    pub(super) fn in_version_1(&self) -> Option<Self> {
-        let may = !self.cluster.is_some_and(ClusterId::is_known);
-        may.then(|| Self { cluster: None, ..self.clone() })
+        Self { cluster, ..Self::new("raft", from, None) }
     }
 
     /// The line for a peer.
     pub(super) fn to(&self, to: NodeId) -> String {
         let nodes = self.nodes.map_or_else(|| "any".into(), |nodes| nodes.to_string());
-        let names = format!("{} {nodes} {} {to}", self.service, self.from);
-        match (self.cluster, &self.address) {
-            (None, _) => format!("SPLITBRAIN 1 {names}\n"),
-            (Some(cluster), None) => format!("SPLITBRAIN 2 {names} {cluster}\n"),
-            (Some(cluster), Some(at)) => format!("SPLITBRAIN 2 {names} {cluster} {at}\n"),
-        }
+        let Self { service, from, cluster, .. } = self;
+        let address = self.address.as_ref().map(|at| format!(" {at}")).unwrap_or_default();
+        format!("SPLITBRAIN {VERSION} {service} {nodes} {from} {to} {cluster}{address}\n")
     }
 
     /// The answer of the server `to` to a greeting that it cannot read.
@@ -145,15 +138,24 @@ impl Greeting {
         };
         let line = String::from_utf8_lossy(&bytes[..=end]);
         let word = |at: usize| line.trim_end().split(' ').nth(at);
-        let cluster = self.cluster.and_then(|_| word(6)?.parse().ok());
-        let address = cluster.and_then(|_| word(7)?.parse().ok());
+        if word(1) != Some(VERSION) {
+            return Err(UPGRADE.into()); // rule 2
+        }
+
         let from = word(4).and_then(|sender| sender.parse::<NodeId>().ok());
-        let peer =
-            from.map(|from| Self { from, cluster, address, ..self.clone() }).filter(|peer| {
-                let is_peer =
-                    peer.from != self.from && peer.from.0 < self.nodes.unwrap_or(NodeId::N0.0);
-                is_peer && peer.to(self.from) == line
-            });
+        let cluster = word(6).and_then(|cluster| cluster.parse().ok());
+        let address = word(7).and_then(|address| address.parse().ok());
+        let peer = from.zip(cluster).map(|(from, cluster)| Self {
+            from,
+            cluster,
+            address,
+            ..self.clone()
+        });
+        let peer = peer.filter(|peer| {
+            let is_peer =
+                peer.from != self.from && peer.from.0 < self.nodes.unwrap_or(NodeId::N0.0);
+            is_peer && peer.to(self.from) == line
+        });
         Ok(Some(Caller::Peer(end + 1, peer.ok_or_else(|| self.refusal_of(self.from))?)))
     }
 
@@ -161,17 +163,8 @@ impl Greeting {
     ///
     /// # Errors
     /// If the two must not talk.
-    pub(super) fn welcome(
-        &mut self,
-        peer: NodeId,
-        theirs: Option<ClusterId>,
-    ) -> Result<String, String> {
-        let (me, Some(own)) = (self.from, self.cluster) else { return Ok("+OK\n".into()) };
-        let Some(theirs) = theirs else {
-            let why =
-                format!("{peer} needs a newer version of splitbrain to connect to {me}'s cluster");
-            return if own.is_known() { Err(why) } else { Ok("+OK\n".into()) }; // rule 2
-        };
+    pub(super) fn welcome(&mut self, peer: NodeId, theirs: ClusterId) -> Result<String, String> {
+        let (me, own) = (self.from, self.cluster);
         let of = |cluster| match cluster {
             ClusterId::Known(_) => format!("the cluster {cluster}"),
             _ => "a cluster without an id".into(),
@@ -183,7 +176,7 @@ impl Greeting {
                 of(theirs)
             )
         })?;
-        self.cluster = Some(both);
+        self.cluster = both;
         Ok(format!("+OK {both}\n"))
     }
 }
@@ -199,7 +192,7 @@ mod tests {
         let read = |text: &str| me.read(text.as_bytes());
         let peer = Greeting::new("raft", NodeId(2), Some(3));
         let line = peer.to(NodeId(1));
-        assert_eq!(line, "SPLITBRAIN 1 raft 3 n3 n2\n");
+        assert_eq!(line, "SPLITBRAIN 2 raft 3 n3 n2 open\n");
         let caller = Caller::Peer(line.len(), peer.clone());
         assert_eq!(read(&format!("{line}more")), Ok(Some(caller)));
         for client in ["PING\r\n", "*1\r\n", "S3", "SET a 1\r\n", "{"] {
@@ -222,21 +215,27 @@ mod tests {
     }
 
     #[test]
+    fn a_peer_with_another_version_is_told_to_upgrade() {
+        let me = Greeting::of_store(NodeId(0), Old);
+        for line in ["SPLITBRAIN 1 raft any n2 n1\n", "SPLITBRAIN 3 raft any n2 n1 open\n"] {
+            assert_eq!(me.read(line.as_bytes()), Err(UPGRADE.into()));
+        }
+    }
+
+    #[test]
     fn a_server_talks_only_with_its_own_cluster() {
         for (own, theirs, after) in [
-            (Known(1), Some(Known(1)), Some(Known(1))),
-            (Known(1), Some(Known(2)), None),
-            (Known(1), Some(Open), Some(Known(1))),
-            (Known(1), Some(Old), None),
-            (Known(1), None, None),
-            (Open, Some(Known(2)), Some(Known(2))),
-            (Old, Some(Known(2)), None),
-            (Old, Some(Old), Some(Open)),
-            (Old, None, Some(Old)),
+            (Known(1), Known(1), Some(Known(1))),
+            (Known(1), Known(2), None),
+            (Known(1), Open, Some(Known(1))),
+            (Known(1), Old, None),
+            (Open, Known(2), Some(Known(2))),
+            (Old, Known(2), None),
+            (Old, Old, Some(Open)),
         ] {
             let mut me = Greeting::of_store(NodeId(0), own);
             let is_welcome = me.welcome(NodeId(1), theirs).is_ok();
-            assert_eq!((is_welcome, me.cluster), (after.is_some(), after.or(Some(own))));
+            assert_eq!((is_welcome, me.cluster), (after.is_some(), after.unwrap_or(own)));
         }
     }
 }

@@ -17,7 +17,7 @@ use mio::{Registry, Token};
 use socket2::{SockRef, TcpKeepalive};
 use splitbrain_core::NodeId;
 
-use super::greeting::{ClusterId, Greeting};
+use super::greeting::{ClusterId, Greeting, UPGRADE};
 use super::{Socket, frame};
 use crate::members::allowed;
 use crate::security::Tls;
@@ -47,8 +47,6 @@ pub(super) struct Link {
     pause: Duration,
     /// The number of attempts that have failed in a row, and the time of the first.
     failed: Option<(usize, Instant)>,
-    /// Whether this attempt, or this connection, uses version 1 because the peer refused version 2.
-    is_fallback: bool,
     /// The reasons for a missing connection that were shown.
     troubles: Vec<String>,
 }
@@ -68,14 +66,14 @@ enum State {
     Resolving(JoinHandle<io::Result<Vec<SocketAddr>>>),
     /// The peer has not confirmed the greeting yet, and must do so by this time.
     Greeting(Socket, Instant),
-    /// The peer has named this cluster, unless it speaks version 1.
-    Open(Socket, Option<ClusterId>),
+    /// The peer has named this cluster.
+    Open(Socket, ClusterId),
 }
 
 impl Link {
     pub(super) fn new(me: NodeId, peer: NodeId, address: Address) -> Self {
         let (state, troubles) = (State::Closed(Instant::now()), Vec::new());
-        Self { me, peer, address, state, pause: PAUSE, failed: None, is_fallback: false, troubles }
+        Self { me, peer, address, state, pause: PAUSE, failed: None, troubles }
     }
 
     /// The address of the peer.
@@ -99,12 +97,7 @@ impl Link {
 
     /// What the peer has said of its cluster on this connection.
     pub(super) const fn cluster(&self) -> Option<ClusterId> {
-        if let State::Open(_, cluster) = self.state { cluster } else { None }
-    }
-
-    /// Whether it speaks version 1 for the sake of its peer.
-    pub(super) const fn is_fallback(&self) -> bool {
-        self.is_fallback
+        if let State::Open(_, cluster) = self.state { Some(cluster) } else { None }
     }
 
     /// The reasons for a missing connection.
@@ -114,7 +107,7 @@ impl Link {
 
     /// Ends the connection, and begins another one at once.
     pub(super) fn redial(&mut self) {
-        (self.state, self.is_fallback) = (State::Closed(Instant::now()), false);
+        self.state = State::Closed(Instant::now());
     }
 
     /// Takes the next step towards a connection, if it is time.
@@ -160,8 +153,7 @@ impl Link {
             socket.protect(tls.dial(self.peer)?);
         }
         socket.register(dialer.registry, Token(self.peer.index()))?;
-        let older = dialer.greeting.in_version_1().filter(|_| self.is_fallback);
-        let line = older.as_ref().unwrap_or(dialer.greeting).to(self.peer);
+        let line = dialer.greeting.to(self.peer);
         socket.output().extend_from_slice(line.as_bytes());
         Ok(State::Greeting(socket, Instant::now() + SILENCE_MAX))
     }
@@ -184,14 +176,14 @@ impl Link {
             return;
         };
         let line = String::from_utf8_lossy(line).into_owned();
-        match line.strip_prefix("+OK").filter(|cluster| !cluster.contains('\n')) {
+        match line.strip_prefix("+OK ").and_then(|cluster| cluster.parse().ok()) {
             Some(_) if socket.has_ended() => self.fail(&closed()),
-            Some(cluster) => self.open(cluster.trim().parse().ok()),
+            Some(cluster) => self.open(cluster),
             None => self.refused(line.trim().trim_start_matches('-'), greeting),
         }
     }
 
-    fn open(&mut self, cluster: Option<ClusterId>) {
+    fn open(&mut self, cluster: ClusterId) {
         let (State::Greeting(mut socket, _) | State::Open(mut socket, _)) =
             std::mem::replace(&mut self.state, State::Closed(Instant::now()))
         else {
@@ -205,12 +197,8 @@ impl Link {
     }
 
     fn refused(&mut self, why: &str, greeting: &Greeting) {
-        let may_fall_back = greeting.in_version_1().is_some_and(|older| older != *greeting);
-        if may_fall_back && !self.is_fallback && why == greeting.refusal_of(self.peer) {
-            self.redial();
-            self.is_fallback = true;
-            return;
-        }
+        // The peer is the server that the greeting was meant for, so it could not read it.
+        let why = if why == greeting.refusal_of(self.peer) { UPGRADE } else { why };
         let why = format!(
             "it refused the connection: {}",
             why.escape_debug().to_string().replace("\\'", "'")
@@ -226,7 +214,7 @@ impl Link {
         if error.kind() == io::ErrorKind::InvalidData || now.duration_since(*since) >= QUIET {
             self.show(error.to_string());
         }
-        (self.state, self.is_fallback) = (State::Closed(now + self.pause), false);
+        self.state = State::Closed(now + self.pause);
         self.pause = (self.pause * 2).min(PAUSE_MAX);
     }
 
@@ -241,8 +229,8 @@ impl Link {
 
     /// Appends a message to the queue, if there is room.
     pub(super) fn send(&mut self, message: &[u8]) {
-        let State::Open(socket, cluster) = &mut self.state else { return }; // rule 2
-        let most = if cluster.is_some() { frame::BYTES_MAX } else { frame::FIRST_BYTES_MAX };
+        let State::Open(socket, _) = &mut self.state else { return }; // rule 2
+        let most = frame::BYTES_MAX;
         if message.len() > most {
             self.show(format!("it does not accept messages larger than {} MiB", most >> 20));
         } else if socket.waiting() <= QUEUE_MAX {

@@ -34,8 +34,8 @@ impl Net {
     }
 
     /// What this server knows of the id of its cluster.
-    pub(crate) fn cluster(&self) -> ClusterId {
-        self.greeting.cluster.unwrap_or(ClusterId::Open)
+    pub(crate) const fn cluster(&self) -> ClusterId {
+        self.greeting.cluster
     }
 
     /// Draws the id of the cluster, if this is its first member, and no member has an id.
@@ -43,9 +43,8 @@ impl Net {
         let me = self.greeting.from.index();
         let agrees =
             |(peer, link): (&usize, &Link)| *peer > me && link.cluster() == Some(ClusterId::Open);
-        let has_none = self.greeting.cluster.is_some_and(|cluster| !cluster.is_known());
-        if has_none && self.links.iter().all(agrees) {
-            self.greeting.cluster = Some(ClusterId::Known(draw()));
+        if !self.greeting.cluster.is_known() && self.links.iter().all(agrees) {
+            self.greeting.cluster = ClusterId::Known(draw());
             self.links.values_mut().for_each(Link::redial); // the next greeting tells them
         }
     }
@@ -90,10 +89,6 @@ impl Net {
         incoming.socket.consume(length);
         incoming.socket.trust();
         incoming.socket.output().extend_from_slice(answer.as_bytes());
-        let is_updated = |link: &&mut Link| link.is_fallback() && cluster.is_some();
-        if let Some(link) = self.links.get_mut(&peer.index()).filter(is_updated) {
-            link.redial();
-        }
         if let Some(address) = address {
             let link = || Link::new(self.greeting.from, peer, address);
             self.links.entry(peer.index()).or_insert_with(link);

@@ -82,12 +82,7 @@ impl Server {
 
     fn ask(&mut self, id: RequestId, request: Request) -> io::Result<()> {
         self.figures.lock().unwrap_or_else(PoisonError::into_inner).requests += 1;
-        if request.is_of_version_1() || self.net.cluster().is_known() {
-            return self.step(Input::Request(id, request));
-        }
-        let why = "this command is unavailable until every server in the cluster has been upgraded";
-        self.answer(id, Ok(Answer::Impossible(why.into())));
-        Ok(())
+        self.step(Input::Request(id, request))
     }
 
     /// Passes an answer of the node on.

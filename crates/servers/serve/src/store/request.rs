@@ -107,15 +107,6 @@ pub(crate) const VALUE_BYTES_MAX: usize = 1 << 20;
 pub(crate) const ANSWER_BYTES_MAX: usize = 8 << 20;
 
 impl Request {
-    /// Whether servers with version 1 of the protocol can read it.
-    pub(crate) const fn is_of_version_1(&self) -> bool {
-        match self {
-            Self::Read(Read::Keys(..) | Read::Position) => false,
-            Self::Write(Write::Members(Change::Join(_, at, _))) => at.numeric().is_some(),
-            _ => true,
-        }
-    }
-
     /// The number of bytes in its keys and values.
     pub(crate) fn bytes(&self) -> usize {
         match self {

@@ -1,5 +1,7 @@
 //! The steps of a counterexample as a file, and their replay.
 
+mod migration;
+
 use std::fmt::Write as _;
 use std::io;
 use std::path::Path;
@@ -38,10 +40,12 @@ pub(crate) struct Schedule {
 
 impl Schedule {
     pub(crate) fn parse(text: &str) -> Result<Self> {
-        let schedule: Self = serde_json::from_str(text)?;
+        let mut schedule: Self = serde_json::from_str(text)?;
         if schedule.format != FORMAT || schedule.version != VERSION {
             bail!("not {FORMAT} version {VERSION}");
         }
+
+        migration::migrate(&mut schedule);
         Ok(schedule)
     }
 
@@ -65,7 +69,16 @@ impl Schedule {
 /// # Errors
 /// When the file cannot be read, or has no steps.
 pub fn node_of(file: &Path) -> Result<String> {
-    Ok(read(file)?.program)
+    let mut node = read(file)?.program;
+
+    // A schedule does not name its workload, but the verdict beside it does.
+    let verdict = read_text(&file.with_file_name("verdict.json")).unwrap_or_default();
+    let verdict: serde_json::Value = serde_json::from_str(&verdict).unwrap_or_default();
+    if let Some(workload) = verdict["workload"].as_str() {
+        splitbrain_sim::migrate_node_name(&mut node, workload);
+    }
+
+    Ok(node)
 }
 
 /// Replays the steps of a kept run, event by event.

@@ -155,7 +155,8 @@ impl Baseline {
         if version != VERSION {
             return Err(format!("baseline version {version} requires a newer splitbrain"));
         }
-        let baseline: Self = serde_json::from_str(text).map_err(wrong)?;
+        let mut baseline: Self = serde_json::from_str(text).map_err(wrong)?;
+        splitbrain_sim::migrate_node_name(&mut baseline.program, &baseline.workload);
         let Range { start, end } = baseline.seeds();
         if !baseline.clusters.is_sorted_by(|one, other| one.seed < other.seed) {
             return Err("the baseline's seeds are not in ascending order".into());
