@@ -44,7 +44,11 @@ fn a_schedule_still_finds_its_bug() {
 fn campaign_results_merge() {
     for_each_release("campaign", "node/campaign", |directory| {
         let saved: Value = read(&directory.join("campaign/verdict.json")).parse().unwrap();
-        let merged: Value = check(directory, "merge campaign --json", 1, "").parse().unwrap();
+        let output = check(directory, "merge campaign --json", 1, "");
+
+        // Standard error follows the JSON.
+        let mut values = serde_json::Deserializer::from_str(&output).into_iter::<Value>();
+        let merged = values.next().unwrap().unwrap();
 
         for key in ["worlds", "worlds_failed", "findings"] {
             assert_eq!(merged[key], saved[key], "{key}");
