@@ -86,6 +86,9 @@ pub fn main() -> ExitCode {
     if let Some(status) = splitbrain_machine::serve_if_asked() {
         return status;
     }
+    #[cfg(feature = "whole")]
+    splitbrain_machine::SavedBy::set_fingerprint(splitbrain_sources::fingerprint());
+
     let arguments = Vec::from_iter(std::env::args_os().skip(1));
     let words = subjects::lossy(&arguments);
     let status = parse_and_run(&subjects::qualified(arguments));

@@ -171,6 +171,7 @@ fn of_a_program(
     whole!(
         {
             crate::received::approve_program(recipe, consent)?;
+            crate::test::note_other_simulator(recipe)?;
             let mut program = nodes::program(&recipe.program);
             program.subject = Some(crate::test::subject_of(recipe)?);
             Ok(options.repeat(recipe, folder, &program)?)

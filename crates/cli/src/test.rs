@@ -25,7 +25,7 @@ use crate::options::test::Test;
 use crate::workload::{Visit, visit};
 use crate::{nodes, processes};
 
-pub(crate) use virtual_time::{as_node, subject_of};
+pub(crate) use virtual_time::{as_node, note_other_simulator, subject_of};
 
 /// Tests a program.
 pub(crate) fn test(options: &Test) -> Result<u8> {

@@ -10,7 +10,7 @@ use splitbrain_checkers::show::visible::{shown, wrapped};
 use splitbrain_core::account::Account;
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{Finding, Fingerprint, Validity};
-use splitbrain_machine::{Notes, Simulated, Unavailable};
+use splitbrain_machine::{Notes, SavedBy, Simulated, Unavailable};
 use splitbrain_maelstrom::router::Witness;
 use splitbrain_maelstrom::{Interrupt, Lockstep};
 use splitbrain_runner::{Command, SHRINK_OF_PROCESSES, watched};
@@ -216,6 +216,19 @@ pub(crate) fn as_node(file: &str, words: &[String]) -> Result<u8> {
     let status = Command::parse(&words)?.run(&program, None)?;
     write_err(&indented(notes.lock().unwrap_or_else(PoisonError::into_inner).gaps.values()))?;
     Ok(status)
+}
+
+/// Warns if another splitbrain simulated the machines of a saved run.
+pub(crate) fn note_other_simulator(recipe: &Recipe) -> Result<()> {
+    let simulated = recipe.processes.as_ref().filter(|processes| processes.simulated);
+    let saved_by = simulated.map(|processes| SavedBy(processes.saved_by.clone()));
+    let Some(program) = saved_by.and_then(|it| it.other_program()) else { return Ok(()) };
+
+    let note = format!(
+        "note: {program} saved this run, so its timing may differ. If it passes, that does not \
+         prove a fix; run 'splitbrain test --simulate' again."
+    );
+    Ok(write_err(&(wrapped(&note, 78, 6).join("\n") + "\n"))?)
 }
 
 /// The program in another language that a recipe names.

@@ -114,15 +114,14 @@ fn tcp_timeouts_fire_in_a_partition_but_not_while_the_peer_is_paused() {
     std::fs::create_dir(here.join("run")).unwrap();
     std::fs::write(here.join("run/verdict.json"), r#"{"program": "system.toml"}"#).unwrap();
     let links = json!({ "between": { "from": ["n1"], "to": ["n2"], "and_back": true } });
-    for (revision, kind, whom, expected) in [
-        (1, "partition", links.clone(), "errors: 0 110 110 110"),
-        (2, "partition", links, "errors: 0 110 110 0"),
-        (2, "pause", json!({ "machine": "n1" }), "errors: 0 0 0 0"),
+    for (kind, whom, expected) in [
+        ("partition", links, "errors: 0 110 110 0"),
+        ("pause", json!({ "machine": "n1" }), "errors: 0 0 0 0"),
     ] {
         let fault =
             json!({ "kind": kind, "when": { "at_ms": 900 }, "whom": whom, "lasts_ms": 4000 });
         let recipe = json!({
-            "format": "splitbrain-system-recipe", "version": 2, "revision": revision, "seed": 0,
+            "format": "splitbrain-system-recipe", "version": 2,  "seed": 0,
             "file": "system.toml", "stalls": false, "faults": [fault], "calls": {}, "hit": [0],
         });
         std::fs::write(here.join("run/system-recipe.json"), recipe.to_string()).unwrap();

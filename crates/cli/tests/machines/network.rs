@@ -1,12 +1,10 @@
 //! IPv6 sockets and DNS on simulated machines.
 
-use serde_json::json;
-
 use super::folder;
 use super::stack::{ROOT, check, write};
 
 #[test]
-fn servers_can_bind_any_wildcard_address_except_in_old_recipes() {
+fn servers_can_bind_any_wildcard_address() {
     let here = folder("wildcard-addresses");
     let file = r#"
         machines.first = "/usr/bin/python3 -Sm http.server {port}"
@@ -18,12 +16,6 @@ fn servers_can_bind_any_wildcard_address_except_in_old_recipes() {
     write(&here, "system.toml", file);
     let text = check(&here, "sim system.toml --seed 0", 0, &["passed"]);
     assert!(!text.contains("DNS") && !text.contains("UDP"), "{text}");
-    let recipe = json!({
-        "format": "splitbrain-system-recipe", "version": 5, "revision": 2, "seed": 0,
-        "file": "system.toml", "stalls": false, "faults": [], "calls": {},
-    });
-    write(&here, "system-recipe.json", &recipe.to_string());
-    check(&here, "replay system-recipe.json", 3, &["an IPv6 socket"]);
 }
 
 #[test]

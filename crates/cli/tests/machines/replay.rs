@@ -56,16 +56,32 @@ fn commands_see_the_effect_of_a_step_and_of_no_later_one() {
     let here = retrying_client("at");
     let (status, text) =
         with_input(&here, "replay run.json --at 1", "sleep 2\nredis-cli llen ids\nsleep 99");
-    assert!(status == 124 && text.starts_with("1 Paused after step 1: client → db"), "{text}");
+    assert!(status == 124 && text.starts_with("1 note: an earlier splitbrain"), "{text}");
+    assert!(text.contains("Paused after step 1: client → db"), "{text}");
     let (status, text) =
         with_input(&here, "replay run.json --at 4 -- redis-cli", "llen ids\nping\n");
-    assert!(status == 0 && text.starts_with("2 PONG Paused"), "{text}");
+    assert!(status == 0 && text.starts_with("2 PONG note:"), "{text}");
     check(&here, "replay run.json --at 3 -- exit 7", 7, &["the response is lost"]);
     check(&here, "replay run.json --at 6", 3, &["no step 6", "has 5 steps"]);
     check(&here, "replay run.json --at 0", 3, &["expected a step number"]);
     check(&here, "replay run.json -- psql", 3, &["needs a step"]);
     check(&here, "replay client.sh --watch", 3, &["need a run from"]);
     check(&here, "replay --debug -- run.json", 1, &["No breakpoint was reached"]);
+}
+
+#[test]
+fn an_earlier_regression_test_never_passes_without_its_fault() {
+    let here = retrying_client("earlier");
+    let renamed = RECIPE.replace("RPUSH ids", "bytes");
+    fs::create_dir(here.join("system.regressions")).unwrap();
+    write(&here, "system.regressions/old.json", &renamed);
+    check(&here, "sim system.toml", 1, &["1 failed (old); 1 saved by an earlier splitbrain"]);
+    check(&here, "replay system.regressions/old.json --keep new", 0, &["It fails with"]);
+
+    write(&here, "client.sh", FIXED);
+    let report = ["1 stale (old), 1 passed", "It was saved by an earlier splitbrain"];
+    check(&here, "sim system.toml --runs 2 --no-races", 2, &report);
+    check(&here, "replay system.regressions/old.json", 2, &["named its call differently"]);
 }
 
 #[test]

@@ -128,7 +128,7 @@ fn each_fault_looks_to_a_connection_as_it_does_on_linux() {
 fn a_released_processes_recipe_still_replays() {
     let (here, recipe) = (folder("processes"), include_str!("processes-recipe.json"));
     fs::write(here.join("recipe.json"), recipe.replace("PROGRAMS", PROGRAMS)).unwrap();
-    check(&here, "replay recipe.json --trust", 1, &["SET-LOST"]);
+    check(&here, "replay recipe.json --trust", 1, &["SET-LOST", "an earlier splitbrain saved"]);
 }
 
 #[test]

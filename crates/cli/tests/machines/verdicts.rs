@@ -107,5 +107,6 @@ fn a_version_1_recipe_still_finds_its_call_by_the_old_name() {
         }]
     }"#;
     write(&here, "run/system-recipe.json", recipe);
-    check(&here, "replay ./run", 1, &["ONCE-DUPLICATE"]);
+    let report = ["ONCE-DUPLICATE", "an earlier splitbrain", "moved to app → db: COMMIT"];
+    check(&here, "replay ./run", 1, &report);
 }

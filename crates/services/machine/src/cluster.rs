@@ -1,6 +1,6 @@
 //! Connects machines to the node simulator: its inputs become orders, and reports become actions.
 //!
-//! CAVEATS     TCP between these machines is frozen, and only replays saved recipes. New network
+//! CAVEATS     TCP between these machines is only the rig for this crate's tests. New network
 //!             behaviour belongs in the `stack-run` crate.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -17,7 +17,6 @@
     reason = "this crate works with real processes, threads and environment variables"
 )]
 
-mod behavior;
 mod cluster;
 pub mod container;
 pub mod folders;
@@ -26,6 +25,7 @@ pub mod inputs;
 mod machine;
 mod preflight;
 pub mod pyc;
+mod saved_by;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub mod sqlite;
 mod stage;
@@ -37,10 +37,10 @@ mod supervisor;
 mod supervisor;
 pub mod wire;
 
-pub use behavior::Behavior;
 pub use cluster::{CALL, Notes, SPIN};
 pub use machine::{Machine, SYSCALL_LOG};
 pub use preflight::Unavailable;
+pub use saved_by::SavedBy;
 pub use stage::{PROGRAM, VARIABLES};
 pub use subject::Simulated;
 pub use supervisor::Core;

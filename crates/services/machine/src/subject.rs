@@ -11,7 +11,8 @@ use splitbrain_sim::{Clients, Cluster, Judging, Processes, Recipe, RecipeError, 
 
 use crate::cluster::{self, Machines, Notes};
 use crate::machine::Machine;
-use crate::wire::{REVISION, Setup};
+use crate::saved_by::SavedBy;
+use crate::wire::Setup;
 
 /// Programs that run on simulated machines.
 pub struct Simulated<W: Workload> {
@@ -82,7 +83,6 @@ impl<W: Workload> Simulated<W> {
             files: installed.and_then(|it| it.files.clone()),
             is_server: installed.is_some(),
             stalls: processes.stalls,
-            revision: processes.revision.unwrap_or(0),
             ..Setup::default()
         }
     }
@@ -106,10 +106,6 @@ impl<W: Workload> Subject for Simulated<W> {
         let recipe = adapted.as_ref().unwrap_or(recipe);
         let (processes, count) = (recipe.processes.as_deref(), recipe.config.nodes);
         let processes = processes.unwrap_or(&self.processes);
-        if processes.revision > Some(REVISION) {
-            let why = "this run was saved by a newer version of splitbrain; upgrade to replay it";
-            return Err(RecipeError::Config(why.into()));
-        }
         let clients = Clients::new(recipe, self.judging, &[])?.learning();
         let router = Router::new(recipe, clients, cluster::TIMERS, Arc::clone(&self.witness));
         let nodes = NodeId::all(count).map(|node| {
@@ -123,7 +119,7 @@ impl<W: Workload> Subject for Simulated<W> {
     fn adapt(&self, mut recipe: Recipe) -> Recipe {
         let mut processes = self.processes.clone();
         processes.stalls = !recipe.seed.is_multiple_of(2);
-        processes.revision = Some(REVISION);
+        processes.saved_by = SavedBy::this_program().0;
         // Client machines represent users, so they never crash or pause.
         let machines = (0..).map(NodeId).zip(&processes.machines);
         let users: Vec<NodeId> = machines.filter(|it| it.1.takes_requests).map(|it| it.0).collect();

@@ -311,11 +311,11 @@ impl Supervisor {
         kernel.roots.clear_temporary_mounts()?;
         kernel.network.close_all(&mut kernel.effects)?;
         namespaces::clear_shared_memory()?;
-        if loss != DiskLoss::KeepAll && kernel.behavior.clears_shared_directories {
+        if loss != DiskLoss::KeepAll {
             namespaces::clear_shared_directories()?;
         }
         let lost = kernel.disk.crash(undone, loss, kernel.clock.now)?;
-        if loss != DiskLoss::KeepAll && kernel.behavior.reports_power_cut_limits {
+        if loss != DiskLoss::KeepAll {
             for (limit, file) in kernel.disk.untested_files() {
                 kernel.effects.push(MachineEvent::NotTested(limit, file.display().to_string()));
             }

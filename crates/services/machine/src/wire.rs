@@ -28,12 +28,6 @@ pub const BYTECODE: &str = "/dev/shm/.bytecode";
 /// The default for [`Setup::date`]: 2023-11-14 22:13:20 UTC.
 pub const DEFAULT_DATE: u64 = 1_700_000_000;
 
-/// The latest revision of a machine's behaviour. Recipes store the revision that they were made
-/// with, so that improving the simulation does not change saved runs.
-///
-/// [`Behavior`](crate::Behavior) lists the differences between revisions.
-pub const REVISION: u32 = 5;
-
 /// The first message to a supervisor.
 #[derive(Serialize, Deserialize, Default)]
 pub struct Setup {
@@ -59,8 +53,6 @@ pub struct Setup {
     pub reports_time_slices: bool,
     /// Strings that may contain paths under the host's `/tmp`, which must stay visible.
     pub paths: Vec<OsString>,
-    /// See [`REVISION`].
-    pub revision: u32,
     /// The Unix time in seconds at which the simulator's wall clock is zero.
     pub date: Option<u64>,
     /// Changes to apply to the machine's view of the files, oldest first. See [`What::SaveLayer`].

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::Machine;
-use splitbrain_machine::wire::{Input, Kind, MachineEvent, Order, REVISION, Segment, Setup, What};
+use splitbrain_machine::wire::{Input, Kind, MachineEvent, Order, Segment, Setup, What};
 
 use super::clusters::program;
 
@@ -29,7 +29,6 @@ pub(super) fn setup(command: &[&str]) -> Setup {
         names: vec!["app".into(), "peer".into()],
         command: command.iter().map(Into::into).collect(),
         is_server: true,
-        revision: REVISION,
         ..Setup::default()
     }
 }
@@ -91,9 +90,9 @@ fn vdso_code_matches_its_source() {
 }
 
 /// Runs a probe of probes.py, and returns the machine too.
-fn probe(name: &str, revision: u32) -> (Machine, String, Vec<MachineEvent>) {
+fn probe(name: &str) -> (Machine, String, Vec<MachineEvent>) {
     let command = ["/usr/bin/python3", "-S", &program("probes.py"), name];
-    let mut machine = start(&Setup { revision, ..setup(&command) });
+    let mut machine = start(&setup(&command));
     let (output, effects) = boot(&mut machine);
     (machine, output, effects)
 }
@@ -110,17 +109,15 @@ fn interfaces_have_the_address_of_the_machine() {
 }
 
 #[test]
-fn msync_saves_only_the_mapped_file_except_in_old_recipes() {
-    for (revision, expected) in [(REVISION, "8 0\n"), (0, "8 8\n")] {
-        let mut machine = probe("mapped_file", revision).0;
-        power_cut(&mut machine);
-        assert_eq!(boot(&mut machine).0, expected);
-    }
+fn msync_saves_only_the_mapped_file() {
+    let mut machine = probe("mapped_file").0;
+    power_cut(&mut machine);
+    assert_eq!(boot(&mut machine).0, "8 0\n");
 }
 
 #[test]
 fn denials_are_named_and_retry_loops_are_paced() {
-    let (_, output, effects) = probe("denied", REVISION);
+    let (_, output, effects) = probe("denied");
     assert_eq!(output, "True\n".repeat(4));
     for expected in ["family 10", "chroot (EPERM)", "127.0.0.1:81", "10.0.0.9:81", "db.invalid"] {
         let is_named = |effect: &MachineEvent| matches!(effect, MachineEvent::Denied(what) if what.contains(expected));
@@ -165,7 +162,7 @@ fn private_files_survive_restarts_and_travel_in_layers() {
 
 #[test]
 fn full_disk_rejects_growth_until_it_is_freed() {
-    let mut machine = probe("disk_space", REVISION).0;
+    let mut machine = probe("disk_space").0;
     for (is_full, errors) in [(true, "28 28 28 28"), (false, "0 0 0 0")] {
         for what in [What::SetDiskFull(is_full), What::Crash { undone: 0, loss: DiskLoss::KeepAll }]
         {
@@ -298,22 +295,22 @@ fn silent_connections_time_out_as_on_linux() {
 
 #[test]
 fn closed_sockets_are_forgotten() {
-    let growth_kib: i64 = probe("many_sockets", REVISION).1.trim().parse().unwrap();
+    let growth_kib: i64 = probe("many_sockets").1.trim().parse().unwrap();
     assert!(growth_kib < 1_000, "{growth_kib}");
 }
 
 #[test]
 fn cycle_counter_counts_simulated_nanoseconds() {
-    assert_eq!(probe("cycle_counter", REVISION).1, "2000\n");
+    assert_eq!(probe("cycle_counter").1, "2000\n");
 }
 
 #[test]
 fn spinning_thread_is_preempted_at_the_same_point() {
-    assert_eq!(probe("spin_lock", REVISION).1, probe("spin_lock", REVISION).1);
+    assert_eq!(probe("spin_lock").1, probe("spin_lock").1);
 }
 
 #[test]
 fn stat_in_the_supervisor_matches_stat_in_the_thread() {
-    // Later revisions also create `resolv.conf`, which shifts the inode numbers.
-    assert_eq!(probe("file_status", 2).1, probe("file_status", 1).1);
+    let output = probe("file_status").1;
+    assert!(output.lines().count() == 14 && output.lines().all(|it| it == "True"), "{output}");
 }

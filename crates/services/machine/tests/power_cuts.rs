@@ -75,7 +75,7 @@ fn mappings_are_followed() {
 }
 
 #[test]
-fn other_crashes_and_old_revisions_keep_mapped_writes() {
+fn other_crashes_keep_mapped_writes() {
     let setup = running("os.pwrite(file, b'c', 2 * PAGE); store(b'ab')");
     assert_eq!(after_crash(&setup, 0, KeepAll).0, "abc");
     assert_eq!(after_crash(&setup, 1, KeepAll).0, "abc");
@@ -86,7 +86,6 @@ fn other_crashes_and_old_revisions_keep_mapped_writes() {
         machine.ask(&Order::from(What::Crash { undone: 0, loss }));
     }
     assert_eq!(boot(&mut machine).0, "...", "a crash is not a sync");
-    assert_eq!(after_crash(&Setup { revision: 3, ..setup }, 0, LoseAll).0, "ab.");
 }
 
 #[test]

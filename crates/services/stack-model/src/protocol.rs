@@ -20,7 +20,6 @@ mod smtp;
 mod sql;
 #[cfg(test)]
 mod tests;
-mod v1;
 
 use splitbrain_histories::show::visible::plural;
 
@@ -63,8 +62,6 @@ impl Protocol {
 #[derive(Default)]
 pub struct ConnectionDecoder {
     protocol: Option<&'static Protocol>,
-    /// The names of the protocols that detection skips.
-    undetected: &'static [&'static str],
     decoder: Option<Box<dyn Decoder>>,
     is_opaque: bool,
     /// Whether it has become a stream, such as a WebSocket, whose messages need no response.
@@ -80,8 +77,8 @@ pub struct ConnectionDecoder {
 }
 
 impl ConnectionDecoder {
-    pub fn new(protocol: Option<&'static Protocol>, undetected: &'static [&'static str]) -> Self {
-        Self { protocol, undetected, ..Self::default() }
+    pub fn new(protocol: Option<&'static Protocol>) -> Self {
+        Self { protocol, ..Self::default() }
     }
 
     pub const fn protocol(&self) -> Option<&'static Protocol> {
@@ -131,8 +128,7 @@ impl ConnectionDecoder {
 
     /// Chooses the decoder. A server that is declared as `http` may also speak HTTP/2.
     fn select(&mut self, from: Side, bytes: &[u8]) {
-        let mut known = PROTOCOLS.iter().filter(|it| !self.undetected.contains(&it.name));
-        let detected = known.find(|it| (it.detect)(from, bytes));
+        let detected = PROTOCOLS.iter().find(|it| (it.detect)(from, bytes));
         let names = self.protocol.zip(detected).map(|it| (it.0.name, it.1.name));
         if self.protocol.is_none() || names == Some((http::PROTOCOL.name, http2::PROTOCOL.name)) {
             self.protocol = detected;

@@ -1,10 +1,10 @@
 //! Everything that a recipe stores, so that a run can be repeated.
 //!
-//! Start with `fault`, which defines the recipe itself. `behavior` lists what differs between the
-//! versions of the format.
+//! Start with `fault`, which defines the recipe itself. `migrate` reads every version of its
+//! file.
 
-pub mod behavior;
 pub mod fault;
+pub mod migrate;
 pub mod observers;
 pub mod pair;
 pub mod patterns;

@@ -2,7 +2,6 @@
 
 pub mod cluster;
 mod details;
-mod digest;
 mod entry;
 pub mod footprint;
 pub mod lists;
@@ -13,6 +12,7 @@ mod transactions;
 mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ pub use entry::{
 use litemap::LiteMap;
 use serde::Deserialize;
 use serde_json::Value;
-use splitbrain_core::End;
+use splitbrain_core::{End, Fingerprint};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId, OperationId, ProgramId};
@@ -32,7 +32,7 @@ use splitbrain_stack_model::messages::http::Message;
 use splitbrain_stack_model::protocol::{
     self, CallClass, Flow, Outcome, Protocol, Resource, Response, SMTP, Signature, TransactionStep,
 };
-use splitbrain_stack_model::recipe::patterns::{Patterns, SEGMENTS, Sample};
+use splitbrain_stack_model::recipe::patterns::{Patterns, Sample};
 use splitbrain_stack_model::text::secrets::Secrets;
 use typed_index_collections::TiVec;
 
@@ -384,7 +384,7 @@ impl Record {
         let mut has_changed = false;
         for call in self.calls.iter_mut().filter(|it| it.is_work()) {
             let server = &system.programs[call.kind.to].name;
-            let resource = patterns.apply_redacted(server, &call.resource, SEGMENTS, &self.secrets);
+            let resource = patterns.apply_redacted(server, &call.resource, &self.secrets);
             has_changed |= resource != call.kind.signature.resource;
             call.kind.signature.resource = resource;
         }
@@ -465,7 +465,14 @@ impl Record {
     }
 
     pub(crate) fn digest_so_far(&self, system: &System) -> u64 {
-        digest::of(self, system)
+        let hasher = &mut Fingerprint::default();
+        for call in &self.calls {
+            let response = call.response.as_ref().map(|it| (&it.text, it.outcome));
+            (call.from, call.to, call.kind.name(system), &call.text, call.class).hash(hasher);
+            (call.sent, response, call.ended, call.is_delivered, call.parent).hash(hasher);
+        }
+        self.entries.hash(hasher);
+        hasher.finish()
     }
 
     /// Reduces the log to the entries of one race trial, without those of the checks.

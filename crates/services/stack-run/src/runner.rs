@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use anyhow::Result;
 use splitbrain_machine::inputs::FileInput;
-use splitbrain_machine::{Behavior, Machine, Unavailable};
+use splitbrain_machine::{Machine, Unavailable};
 use splitbrain_stack_model::config::{Installed, System, ensure_no_outside_servers};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
@@ -109,14 +109,12 @@ impl<'a> Runner<'a> {
 
     pub fn set_up(&mut self) -> Result<SetupResult, Halt> {
         let is_simulated = self.ports.is_none();
-        let has_two_stages = Behavior::of(self.system.revision).warms_up_separately;
-        let stage = if has_two_stages { Stage::Steps } else { Stage::Whole };
-        let (result, inputs) = self.run_stage(is_simulated.then_some(stage), run::set_up)?;
+        let (result, inputs) = self.run_stage(is_simulated.then_some(Stage::Steps), run::set_up)?;
         self.disks.age = result.duration;
-        if is_simulated && has_two_stages {
+        if is_simulated {
             let stage = inputs.map(|steps| Stage::WarmUp { steps });
             self.run_stage(stage, |environment, backend, _| {
-                run::warm_up_separately(environment, backend).map(|()| SetupResult::default())
+                run::warm_up(environment, backend).map(|()| SetupResult::default())
             })?;
         }
         self.disks.is_complete = true;

@@ -4,7 +4,10 @@
 //! does pass, the same faults are therefore tried in wider runs.
 
 pub(crate) mod identity;
+mod renamed_calls;
 pub(crate) mod saved_run;
+#[cfg(test)]
+mod tests;
 
 use std::cell::RefCell;
 
@@ -37,6 +40,15 @@ const STRETCH: u64 = 4;
 const FAULT_MAX: u64 = 150 * SECOND;
 const OTHER_SEEDS: u64 = 3;
 
+/// Like [`repeat`], but also looks for the calls that another splitbrain named differently.
+pub(crate) fn repeat_saved(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
+    let exact = repeat(lab, recipe)?;
+    if exact.failure.is_some() || recipe.saved_by.is_this_program() {
+        return Ok(exact);
+    }
+    Ok(renamed_calls::find_failure(lab.system, &exact, &|it| repeat(lab, it))?.unwrap_or(exact))
+}
+
 /// Runs a saved recipe. It has been compared with a control run before, but a fix may have
 /// removed the call that now seems to be stuck.
 pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
@@ -52,8 +64,10 @@ pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
     let result = explain_failures(lab, recipe)?;
     let names = result.failure.iter().flat_map(|it| &it.unrecovered).flat_map(|it| &it.names);
     let made = set_of(result.record.calls.iter().map(|it| it.kind.name(lab.system)));
-    let is_gone = names.into_iter().any(|it| !made.contains(it));
-    if (is_gone || result.questions_deploy() || !result.kept_failing.is_empty())
+    // A control run on another simulator says nothing about this one.
+    let is_compared = recipe.saved_by.is_this_program();
+    let needs_control = names.into_iter().any(|it| !is_compared || !made.contains(it));
+    if (needs_control || result.questions_deploy() || !result.kept_failing.is_empty())
         && !recipe.faults.is_empty()
     {
         lab.run(recipe)
@@ -104,7 +118,7 @@ fn widen<'a>(
     exact: RunResult,
 ) -> Result<Verdict<'a>, Halt> {
     let (saved, mut summary) = (&exact.recipe, Summary::new(system, false, setup));
-    let mut wide = without_limits(system, saved);
+    let mut wide = without_limits(saved);
     let calm = run(lab, Recipe { seed: 0, stalls: false, ..wide.without_faults() })?;
     if calm.failure.is_some() {
         return Ok(failed(system, calm, "without faults"));
@@ -145,7 +159,7 @@ fn widen<'a>(
     tried.dedup();
     let mut verdict = summary.replay_verdict(saved, original.check());
     if !has_fired && doubtful.is_none() {
-        verdict.obligations.doubt(Subject::AnyFault, Summary::NOT_INJECTED.into());
+        verdict.obligations.doubt(Subject::AnyFault, Summary::not_injected(saved));
         verdict.stale = Some(missing_fault(&exact));
     }
     verdict.rows.insert(0, ("replayed", listed(&tried)));
@@ -157,14 +171,8 @@ fn widen<'a>(
     Ok(verdict)
 }
 
-fn without_limits(system: &System, saved: &Recipe) -> Recipe {
-    // The latest version redacts more, which must not rename the calls that the faults target.
-    let is_renamed = saved.faults.iter().any(|fault| {
-        let mut name = fault.location().to_owned();
-        system.secrets.hide(&mut name);
-        name != fault.location()
-    });
-    let mut wide = if is_renamed { saved.clone() } else { saved.upgraded() };
+fn without_limits(saved: &Recipe) -> Recipe {
+    let mut wide = saved.clone();
     wide.request_limits.clear();
     (wide.races, wide.observers) = (RaceRun::None, Observers::NONE);
     // The search looked past these findings, but a fix may cause them anew.
@@ -179,7 +187,7 @@ fn missing_fault(exact: &RunResult) -> String {
         saved.faults().find(|it| saved.fired.contains(&it.0) && !exact.fired.contains(&it.0));
     let why = lost
         .map(|(_, it)| format!("its {} at {} no longer happens", it.kind.name(), it.location()));
-    why.unwrap_or(Summary::NOT_INJECTED.into())
+    why.unwrap_or("its faults no longer happen in the same run".into())
 }
 
 /// A fix may only have moved a race to another pair, so all trials run again.

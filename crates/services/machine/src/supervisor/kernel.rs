@@ -18,11 +18,9 @@ use super::readiness::Startup;
 use super::stdio::Stdio;
 use super::timers::{TimerId, Timers};
 use super::tracee::{FileWatcher, Native, State, Threads, procfs};
-use crate::behavior::Behavior;
 use crate::wire::{DISK, Setup};
 
 pub(super) struct Kernel {
-    pub(super) behavior: Behavior,
     pub(super) clock: Clock,
     pub(super) reports_time_slices: bool,
     pub(super) threads: Threads,
@@ -50,8 +48,7 @@ pub(super) struct Kernel {
 impl Kernel {
     pub(super) fn new(setup: &Setup) -> Result<Self> {
         let initial_files = setup.files.as_ref().map(std::path::absolute).transpose()?;
-        let behavior = Behavior::of(setup.revision);
-        namespaces::set_limits(behavior)?;
+        namespaces::set_limits()?;
         namespaces::mount_proc()?;
         let host = fs::protect_host()?;
         namespaces::mount_filesystems(setup)?;
@@ -61,20 +58,18 @@ impl Kernel {
         let watcher = setup.watches_files.then(|| file_watcher(setup, &overlays));
         let bytecode = Bytecode::new(setup, &overlays)?;
         overlays.apply_layers_to_host(setup)?;
-        let disk = Disk::new(initial_files, behavior)?;
+        let disk = Disk::new(initial_files)?;
         let roots = Roots::mount(setup, &mut overlays)?;
         overlays.apply_layers_to_containers(setup)?;
 
-        let mut metadata = Metadata::new(behavior)?;
+        let mut metadata = Metadata::new()?;
         metadata.add_overlays(overlays.devices());
         Ok(Self {
-            behavior,
             clock: Clock::new(setup.date()),
             reports_time_slices: setup.reports_time_slices,
             threads: Threads::new(
                 watcher.transpose()?,
                 setup.hooks.is_some().then(Native::default),
-                behavior,
             ),
             stdio: Stdio::default(),
             network: Network::new(setup)?,

@@ -12,7 +12,6 @@ use rustix::thread::{self, CapabilitySet};
 
 use super::fs::Trust;
 use super::{arch, namespaces, syscall};
-use crate::behavior::Behavior;
 use crate::stage;
 use crate::wire::{DISK, Program, Setup};
 
@@ -61,7 +60,7 @@ pub(super) fn container_command(
 
 fn launcher(setup: &Setup, root: &Path) -> Command {
     let mut command = stage::next(stage::LAUNCH);
-    command.args([setup.revision.to_string(), setup.watches_files.to_string()]).arg(root);
+    command.arg(setup.watches_files.to_string()).arg(root);
     command
 }
 
@@ -76,22 +75,21 @@ fn own_variables<'a>(setup: &Setup) -> Vec<(&'a str, &'a str)> {
 
 /// Returns only on failure.
 pub(super) fn launch(args: &[OsString]) -> Result<()> {
-    let [revision, watches_files, root, args @ ..] = args else { bail!("too few arguments") };
-    let mut behavior = Behavior::of(revision.to_string_lossy().parse()?);
-    behavior.pretends_users = !root.is_empty();
+    let [watches_files, root, args @ ..] = args else { bail!("too few arguments") };
+    let is_container = !root.is_empty();
     close_inherited_descriptors()?;
     namespaces::enter_program()?;
-    let mut command = if root.is_empty() { program(args)? } else { enter_container(root, args)? };
+    let mut command = if is_container { enter_container(root, args)? } else { program(args)? };
     disable_aslr()?;
     wait_for_tracer()?;
     arch::trap_cycle_counter().context("failed to intercept reads of the CPU's cycle counter")?;
     if watches_files.to_string_lossy().parse()? {
         syscall::install_watch_filter()?;
     }
-    if root.is_empty() {
+    if !is_container {
         syscall::install_host_write_filter()?;
     }
-    syscall::install_filter(behavior)?;
+    syscall::install_filter(is_container)?;
     let error = command.exec();
     Err(error).with_context(|| format!("failed to start {}", command.get_program().display()))
 }

@@ -12,7 +12,6 @@ use nix::sched::{CloneFlags, unshare};
 use rustix::process::{self, Resource, Rlimit};
 
 use super::tracee::procfs;
-use crate::behavior::Behavior;
 use crate::container::Root;
 use crate::wire::{DISK, Setup};
 
@@ -58,13 +57,12 @@ pub(super) fn become_init() -> Result<()> {
     die_with_parent()
 }
 
-pub(super) fn set_limits(behavior: Behavior) -> Result<()> {
-    if behavior.hides_host {
-        process::umask(rustix::fs::Mode::from_raw_mode(0o022));
-        let maximum = process::getrlimit(Resource::Stack).maximum;
-        let current = Some(maximum.unwrap_or(u64::MAX).min(STACK_BYTES));
-        process::setrlimit(Resource::Stack, Rlimit { current, maximum }).context("setrlimit")?;
-    }
+pub(super) fn set_limits() -> Result<()> {
+    process::umask(rustix::fs::Mode::from_raw_mode(0o022));
+    let maximum = process::getrlimit(Resource::Stack).maximum;
+    let current = Some(maximum.unwrap_or(u64::MAX).min(STACK_BYTES));
+    process::setrlimit(Resource::Stack, Rlimit { current, maximum }).context("setrlimit")?;
+
     let hard_limit = process::getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX);
     for (resource, limit) in
         [(Resource::Nofile, hard_limit.min(OPEN_FILES_MAX)), (Resource::Core, 0)]
@@ -97,7 +95,7 @@ pub(super) fn mount_filesystems(setup: &Setup) -> Result<()> {
         }
         bind(&procfs::fd_path(file), path)?;
     }
-    if Behavior::of(setup.revision).hides_host && Path::new("/sys").is_dir() {
+    if Path::new("/sys").is_dir() {
         mount_sys()?;
     }
     for (path, contents) in resolver_files(setup) {
@@ -111,12 +109,9 @@ pub(super) fn mount_filesystems(setup: &Setup) -> Result<()> {
 /// The paths and contents of the files that tell programs how to resolve hostnames.
 pub(super) fn resolver_files(setup: &Setup) -> Vec<(&'static str, String)> {
     let hosts = setup.hosts().iter().map(|(name, ip)| format!("{ip} {name}\n")).collect();
-    let mut files = vec![("/etc/hosts", hosts)];
-    if Behavior::of(setup.revision).has_name_server {
-        // These are Docker's settings. The host's search domains would change the queried names.
-        files.push(("/etc/resolv.conf", "nameserver 127.0.0.11\noptions ndots:0\n".into()));
-    }
-    files
+    // These are Docker's settings. The host's search domains would change the queried names.
+    let resolver = "nameserver 127.0.0.11\noptions ndots:0\n".into();
+    vec![("/etc/hosts", hosts), ("/etc/resolv.conf", resolver)]
 }
 
 /// Replaces the host's devices and cgroups with two CPUs. Shared memory holds the files, because

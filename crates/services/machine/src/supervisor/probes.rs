@@ -11,10 +11,9 @@ use super::net::Network;
 use super::tracee::ptrace::{self, Event, PidFd};
 use super::tracee::{Memory, Tid};
 use super::{arch, launcher, namespaces, syscall};
-use crate::behavior::Behavior;
 use crate::preflight::Feature;
 use crate::stage;
-use crate::wire::{REVISION, Setup};
+use crate::wire::Setup;
 
 const REAL_COUNTER: &str = "warning: programs that read the CPU's timer directly may not replay exactly\n  On ARM, splitbrain needs Linux 6.12 or later to simulate that timer.";
 
@@ -36,7 +35,7 @@ pub(super) fn unshare() -> Result<()> {
 pub(super) fn supervise() -> Result<()> {
     let setup = Setup { names: vec!["preflight".into()], ..Setup::default() };
     namespaces::become_init()?;
-    namespaces::set_limits(Behavior::of(REVISION))?;
+    namespaces::set_limits()?;
     announce(Feature::MountProc)?;
     namespaces::mount_proc()?;
     announce(Feature::Mounts)?;
@@ -64,7 +63,7 @@ pub(super) fn launch() -> Result<()> {
         writeln!(io::stderr(), "{REAL_COUNTER}")?;
     }
     announce(Feature::Seccomp)?;
-    syscall::install_filter(Behavior::of(REVISION))?;
+    syscall::install_filter(false)?;
     std::thread::yield_now(); // any call that the filter intercepts
     Ok(())
 }

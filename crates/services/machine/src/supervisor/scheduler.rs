@@ -191,7 +191,7 @@ impl Scheduler {
         let slice = TimeSlice::begin(kernel, tid)?;
         let stop = self.resume(kernel, tid)?;
         slice.map(|it| it.end(kernel)).transpose()?;
-        if matches!(stop, Stop::Signal(_)) && kernel.behavior.has_job_control {
+        if matches!(stop, Stop::Signal(_)) {
             kernel.threads.apply_terminal_stop(tid)?;
         }
         let Some(thread) = kernel.threads.all.get_mut(&tid) else { return Ok(false) };
@@ -204,11 +204,6 @@ impl Scheduler {
             }
             Stop::SpinLoop => thread.state = State::Preempted(now + PREEMPTION_TIME),
             Stop::Signal(signal) => self.log(now, |log| log.signal(tid, signal)),
-            Stop::DroppedSignal(signal) => {
-                kernel.effects.warn(format!(
-                    "signal {signal} was dropped because real-time signals are not simulated"
-                ));
-            }
             Stop::Syscall | Stop::Other => {}
         }
         Ok(matches!(thread.state, State::Ready | State::AtSyscall) && !thread.is_stopped)

@@ -66,10 +66,7 @@ fn attempt(kernel: &mut Kernel, call: &mut Call) -> handler::Result {
         return Ok(files::finish_sync(kernel, call));
     }
     // Linux delivers loopback traffic at once, so it cannot wait for the end of the turn.
-    if kernel.behavior.delivers_loopback_immediately
-        && call.is_first_attempt
-        && kernel.network.has_local_connections()
-    {
+    if call.is_first_attempt && kernel.network.has_local_connections() {
         kernel.flush_loopback()?;
     }
     let syscall = lookup(call.number);

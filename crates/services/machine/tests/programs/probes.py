@@ -255,14 +255,15 @@ def spin_lock():
 
 
 def file_status():
-    """Prints what `stat` says about many kinds of path."""
+    """Prints whether `stat` says the same about an absolute path as about a relative one."""
     os.symlink("/dev/stdout", "output")
     os.symlink("missing", "dangling")
-    names = "", "output", "dangling", "missing", "/dev/null", "/dev/null/x", __file__
-    for path in [1, 99, ".", *map(os.path.abspath, names)]:
-        for call in [os.fstat] if path in (1, 99) else [os.stat, os.lstat]:
-            found = failure(lambda call=call, path=path: call(path))
-            say(found, [getattr(found, "st_" + it, 0) for it in ("rdev", "blocks", "blksize")])
+    for name in ".", "output", "dangling", "missing", "/dev/null", "/dev/null/x", __file__:
+        paths = os.path.abspath(name), os.path.relpath(name)
+        for call in os.stat, os.lstat:
+            found = [failure(lambda call=call, path=path: call(path)) for path in paths]
+            sizes = [[getattr(it, "st_" + key, 0) for key in ("rdev", "blocks")] for it in found]
+            say(found[0] == found[1] and sizes[0] == sizes[1])
 
 
 def outside():

@@ -52,7 +52,21 @@ fn locations(system: &System, field: Entry<'_>) -> Parsed<Vec<String>> {
             return Err(field.unknown("program", name, programs));
         }
     }
-    Ok(locations)
+    Ok(migrate(locations))
+}
+
+/// Before SMTP was decoded, all of its calls were named `bytes`, and entries still say so.
+fn migrate(mut locations: Vec<String>) -> Vec<String> {
+    const SMTP_CALLS: [&str; 11] = [
+        "AUTH", "DATA", "EHLO", "HELO", "MAIL", "NOOP", "QUIT", "RCPT", "RSET", "SEND", "STARTTLS",
+    ];
+
+    let links = locations.iter().filter_map(|location| location.strip_suffix(": bytes"));
+    let calls = links.flat_map(|link| SMTP_CALLS.map(|call| format!("{link}: {call}")));
+    let calls = Vec::from_iter(calls);
+
+    locations.extend(calls);
+    locations
 }
 
 #[cfg(test)]
@@ -71,6 +85,13 @@ mod tests {
         assert_eq!(accept("finding = 'G2-item'").unwrap(), "G2-item");
         assert!(accept("finding = 'ONCE-LOTS'").unwrap_err().contains("did you mean ONCE-LOST?"));
         assert!(accept("finding = 'xyz'").unwrap_err().contains("splitbrain explain"));
+    }
+
+    #[test]
+    fn an_entry_for_raw_bytes_also_covers_mail() {
+        let locations = super::migrate(vec!["app → mail: bytes".into(), "app".into()]);
+        assert!(locations.contains(&"app → mail: SEND".into()), "{locations:?}");
+        assert_eq!(locations[..2], ["app → mail: bytes", "app"]);
     }
 
     #[test]

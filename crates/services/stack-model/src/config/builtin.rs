@@ -7,8 +7,8 @@ use serde_json::Value;
 use super::dotenv::Variables;
 use crate::ids::HostId;
 use crate::messages::http::{
-    Captures, Content, CookieJar, CookieScope, Lookup, Message, OPERATION_HEADER, Route, Style,
-    expand, expand_url, graphql_error,
+    Captures, Content, CookieJar, CookieScope, Lookup, Message, OPERATION_HEADER, Route, expand,
+    expand_url, graphql_error,
 };
 
 /// The placeholders that generate a new ID for each pass through a request list, or each response.
@@ -67,7 +67,6 @@ pub struct Sender<'a> {
     pub(super) cookies: &'a CookieJar,
     /// In seconds since 1970.
     pub(super) now: i64,
-    pub(super) style: Style,
 }
 
 /// The placeholders for a client's variables.
@@ -93,7 +92,7 @@ impl RequestList {
 impl Request {
     pub fn render(&self, sender: Sender<'_>, lookup: Lookup<'_>) -> Vec<u8> {
         let Self { method, machine, path, content, .. } = self;
-        let Sender { port, now, style, .. } = sender;
+        let Sender { port, now, .. } = sender;
         let target = expand_url(path, lookup);
         let scope = CookieScope { machine, target: &target, now };
         let mut cookies = sender.cookies.clone();
@@ -102,8 +101,7 @@ impl Request {
             cookies.set(scope, &clean(name), &clean(&expand(value, lookup)));
         }
         // Frameworks that validate the Host header usually allow localhost.
-        let is_default_port = port == "80" && style == Style::Browser;
-        let host = if is_default_port { "localhost".into() } else { format!("localhost:{port}") };
+        let host = if port == "80" { "localhost".into() } else { format!("localhost:{port}") };
         let defaults = [
             ("Host", &*host),
             ("User-Agent", "splitbrain"),
@@ -112,7 +110,7 @@ impl Request {
             ("Cookie", &cookies.header(scope)),
             (OPERATION_HEADER, self.graphql.as_deref().unwrap_or("")),
         ];
-        let (headers, body) = content.render(&defaults, style, lookup);
+        let (headers, body) = content.render(&defaults, lookup);
         let head = format!("{method} {target} HTTP/1.1\r\n{headers}\r\n");
         [head.into_bytes(), body].concat()
     }

@@ -22,8 +22,7 @@ use super::topology::{Regions, Replication};
 use crate::ids::{CheckId, HostId, ProgramId};
 use crate::messages::http::{CookieJar, Route};
 use crate::protocol::{Protocol, SMTP};
-use crate::recipe::behavior::Behavior;
-use crate::recipe::fault::{FaultKind, FindingKind, Recipe};
+use crate::recipe::fault::{FaultKind, FindingKind};
 use crate::recipe::side_effect::Expectation;
 use crate::text::secrets::Secrets;
 
@@ -62,10 +61,6 @@ pub struct System {
     pub allowed_addresses: Vec<String>,
     /// The Unix time in seconds at which the simulation starts, unless it is the default.
     pub date: Option<u32>,
-    /// The revision of the simulated machines. Only a replay uses an older one.
-    pub revision: u32,
-    /// In a replay, the recipe's version. It also decides which protocols the setup decodes.
-    pub replayed_version: Option<u32>,
     /// The machines come first.
     pub programs: TiVec<ProgramId, Program>,
     pub hosts: TiVec<HostId, Host>,
@@ -276,14 +271,9 @@ pub struct Model {
 }
 
 impl System {
-    /// The behavior of the recipe that is being replayed, or else the current one.
-    pub fn behavior(&self) -> Behavior {
-        Behavior::of(self.replayed_version.unwrap_or(Recipe::VERSION))
-    }
-
     /// What a request needs in order to be sent at this time of a run.
     pub fn sender<'a>(&self, port: &'a str, cookies: &'a CookieJar, now: u64) -> Sender<'a> {
-        Sender { port, cookies, now: self.unix_time(now), style: self.behavior().http_style }
+        Sender { port, cookies, now: self.unix_time(now) }
     }
 
     /// The simulated date at this time of a run, in seconds since 1970.

@@ -247,7 +247,6 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         suggests: test.read("suggest", Entry::boolean)?.unwrap_or(true),
         ignored_suggestions: test.read("ignore-suggestions", Entry::texts)?.unwrap_or_default(),
         date: test.read("date", Entry::date)?,
-        revision: splitbrain_machine::wire::REVISION,
         env: file.read("env", Entry::variables)?.unwrap_or_default(),
         context: Context::read(file)?,
         source: file.read("source", Source::read)?.unwrap_or_default(),

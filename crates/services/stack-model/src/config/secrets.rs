@@ -49,13 +49,9 @@ pub fn collect(system: &mut System, text: &str, mut declared: Declared) {
     let locations = system.accepted.iter_mut().map(|it| &mut it.at);
     let removed = system.deploy.iter_mut().map(|it| &mut it.removes);
     for names in locations.chain(removed).chain([&mut system.long_polls]) {
-        // Older recipes redact less.
-        for defers_further in [true, false] {
-            secrets.defers_further = defers_further;
-            for mut name in names.clone() {
-                secrets.hide_in_call_name(&mut name);
-                names.extend(Some(name).filter(|it| !names.contains(it)));
-            }
+        for mut name in names.clone() {
+            secrets.hide_in_call_name(&mut name);
+            names.extend(Some(name).filter(|it| !names.contains(it)));
         }
     }
     system.secrets = secrets;

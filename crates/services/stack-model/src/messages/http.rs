@@ -16,7 +16,6 @@ mod message;
 mod multipart;
 mod page;
 mod route;
-mod sorted_body;
 mod template;
 #[cfg(test)]
 mod tests;
@@ -24,7 +23,7 @@ mod url;
 
 pub use action::{action, names_call};
 pub use capture::{Captures, JsonMatch};
-pub use content::{Body, Content, Style};
+pub use content::{Body, Content};
 pub use cookies::{CookieJar, CookieScope};
 pub use form::{
     form_decode, form_decode_template, form_encode, form_encode_template, map_literals,

@@ -80,8 +80,6 @@ pub struct Request {
     /// Whether the server may wait for an event before it responds, as with `BLPOP`.
     pub is_blocking: bool,
     pub flow: Flow,
-    /// How version 1 recipes name and classify it, if that is different.
-    pub v1: Option<(Signature, CallClass)>,
 }
 
 impl Request {
@@ -95,7 +93,6 @@ impl Request {
             class,
             is_blocking: false,
             flow: Flow::RoundTrip,
-            v1: None,
         }
     }
 

@@ -22,9 +22,7 @@ use super::decoder::{
     CallClass, Consumed, DecodeError, Decoder, Protocol, ProtocolEvent, Request, c_string,
     report_passwords, text_of,
 };
-use super::signature::Signature;
 use super::sql::Transaction;
-use super::v1;
 use crate::ids::Side;
 use crate::text::secrets::Secrecy;
 
@@ -53,7 +51,6 @@ struct Postgres {
     is_mid_batch: bool,
     transaction: Transaction,
     pipeline: Pipeline,
-    v1: v1::Connection,
 }
 
 fn list<'a, T>(bytes: &mut &'a [u8], item: impl Fn(&mut &'a [u8]) -> Option<T>) -> Option<Vec<T>> {
@@ -167,7 +164,6 @@ impl Postgres {
         events: &mut Vec<ProtocolEvent>,
     ) -> Portal {
         let query = &statement.query;
-        self.v1.add_sql(query.v1.clone());
         let secrecy = query.secrecy_with(values);
         if secrecy == Secrecy::All {
             report_passwords(&query.unredacted(values), events);
@@ -201,8 +197,7 @@ impl Postgres {
             request.class = CallClass::UncommittedWrite;
         }
         self.pipeline.end_request();
-        let v1 = (Signature::verb("flush"), CallClass::Housekeeping);
-        events.push(ProtocolEvent::Request(v1::annotate(request, v1)));
+        events.push(ProtocolEvent::Request(request));
     }
 
     fn end_batch(&mut self, last: Awaited, events: &mut Vec<ProtocolEvent>) {
@@ -221,12 +216,7 @@ impl Postgres {
             (None, _) => Request::housekeeping(if has_executed { "sync" } else { "prepare" }),
         };
         self.pipeline.end_request();
-        let v1 = self
-            .v1
-            .batch
-            .take()
-            .unwrap_or_else(|| (Signature::verb("prepare"), CallClass::Housekeeping));
-        events.push(ProtocolEvent::Request(v1::annotate(request, v1)));
+        events.push(ProtocolEvent::Request(request));
     }
 }
 
@@ -264,7 +254,6 @@ impl Decoder for Postgres {
             && self.pipeline.is_empty()
         {
             self.transaction.set_status(body.status());
-            self.v1.transaction.take_if(|_| body.status() == b'I');
         }
         Ok(length)
     }

@@ -22,7 +22,6 @@ use super::decoder::{
     Response, StreamId, text_of,
 };
 use super::signature::{Resource, Signature};
-use super::v1;
 use crate::ids::Side;
 
 pub(crate) const PROTOCOL: Protocol = Protocol {
@@ -50,7 +49,6 @@ struct Redis {
     confirmations: usize,
     is_monitoring: bool,
     is_replica: bool,
-    v1: v1::Connection,
 }
 
 struct Pending {
@@ -89,7 +87,6 @@ impl Redis {
         let reply = Reply::of(&command);
         let mut queued = Vec::new();
         let verb = command.abbreviate();
-        let v1 = self.v1.redis(signature(&verb, if verb == "AUTH" { "" } else { command.arg(0) }));
         let (mut args, mut rule) = redact::command(&command, events);
         // Whatever `abbreviate` has removed counts toward the limit.
         args.truncate(ARGS_SHOWN.saturating_sub(arg_count - command.args.len()).max(2));
@@ -130,7 +127,7 @@ impl Redis {
             // Marked as blocking so that the missing reply is not mistaken for a hang.
             (request.stream, request.is_blocking) = (NO_REPLY, true);
         }
-        events.push(ProtocolEvent::Request(v1::annotate(request, v1)));
+        events.push(ProtocolEvent::Request(request));
     }
 
     fn gets_reply(&mut self, command: &Command) -> bool {

@@ -18,14 +18,12 @@ use rows::literal;
 pub(super) use rows::{Column, Rows};
 pub(super) use transaction::Transaction;
 
-use super::decoder::{BODY_MAX, CallClass, TEXT_MAX, TransactionStep};
-use super::v1;
+use super::decoder::{BODY_MAX, TEXT_MAX, TransactionStep};
 use crate::text::secrets::{HIDDEN, Secrecy, field_secrecy, secrecy};
 
 pub(super) struct Query {
     pub(super) statements: Vec<Statement>,
     pub(super) steps: Vec<TransactionStep>,
-    pub(super) v1: v1::Kind,
     pub(super) secrecy: Secrecy,
     text: String,
     is_truncated: bool,
@@ -43,14 +41,14 @@ impl Query {
     }
 
     fn parse(bytes: &[u8], syntax: Syntax) -> Self {
-        let (sql, mut line) = (String::from_utf8_lossy(bytes), v1::one_line(bytes));
-        let (v1, mentioned) = (v1::sql(&line), secrecy(&sql));
+        let (sql, mut line) = (String::from_utf8_lossy(bytes), one_line(bytes));
+        let mentioned = secrecy(&sql);
         // Comments use the word "token" too freely to justify hiding every value.
         let secrecy =
             if mentioned == Secrecy::Texts { secrecy(&uncommented(&sql)) } else { mentioned };
         if mentioned != Secrecy::None && line.contains("--") {
             // On one line, a comment has no end, and an apostrophe in it would start a string.
-            line = v1::one_line(uncommented(&sql).as_bytes());
+            line = one_line(uncommented(&sql).as_bytes());
         }
         let (mut statements, mut steps) = (Vec::new(), Vec::new());
         for normalized in literals::normalize(&sql) {
@@ -58,8 +56,8 @@ impl Query {
             steps.extend(transaction::step(&statement, &normalized));
             statements.push(statement);
         }
-        let text = without_columns(&without_preamble(&line));
-        Self { statements, steps, v1, secrecy, text, is_truncated: bytes.len() > BODY_MAX }
+        let text = without_columns(&without_preamble(&line, syntax));
+        Self { statements, steps, secrecy, text, is_truncated: bytes.len() > BODY_MAX }
     }
 
     /// The secrecy once these values are bound. In a settings table, a password's name is a value.
@@ -105,19 +103,37 @@ impl Query {
     }
 }
 
+/// The first 16 KiB of a query on one line, without leading comments.
+fn one_line(bytes: &[u8]) -> String {
+    let head = String::from_utf8_lossy(&bytes[..bytes.len().min(16 << 10)]);
+    let lines = head.lines().filter(|line| !line.trim_start().starts_with("--"));
+    let sql = Vec::from_iter(lines.flat_map(str::split_whitespace)).join(" ");
+    let sql = sql.strip_prefix("/*").and_then(|it| it.split_once("*/")).map_or(&*sql, |it| it.1);
+    sql.trim().trim_end_matches(';').into()
+}
+
 fn uncommented(sql: &str) -> String {
     pieces(sql).map(|(piece, source)| if piece == Piece::Comment { " " } else { source }).collect()
 }
 
 /// Omits leading statements such as `BEGIN` and `SET`, which many queries share.
-fn without_preamble(sql: &str) -> String {
+fn without_preamble(sql: &str, syntax: Syntax) -> String {
     let mut rest = sql;
-    while let Some((_, next)) = rest.split_once("; ").filter(|it| {
-        is_complete(it.0) && matches!(v1::sql(it.0).1, CallClass::Housekeeping | CallClass::Control)
-    }) {
+    while let Some((_, next)) =
+        rest.split_once("; ").filter(|it| is_complete(it.0) && is_preamble(it.0, syntax))
+    {
         rest = next;
     }
     if rest.len() < sql.len() { format!("…; {rest}") } else { sql.into() }
+}
+
+fn is_preamble(sql: &str, syntax: Syntax) -> bool {
+    literals::normalize(sql).into_iter().all(|statement| {
+        matches!(
+            classify::cached(statement, syntax).effect,
+            Effect::Housekeeping | Effect::Begin | Effect::Savepoint | Effect::Rollback { .. }
+        )
+    })
 }
 
 /// Omits a long column list, which would crowd out the table and the condition.

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_machine::SavedBy;
 use splitbrain_runner::nearest;
 
 use crate::ids::{FaultId, PointId, ProgramId};
@@ -282,6 +283,14 @@ impl Fault {
         self.duration_ms.saturating_mul(MS)
     }
 
+    /// Makes the nth call with this name trigger it, unless it is triggered by time.
+    pub fn move_to(&mut self, name: &str, position: u32) {
+        if let Trigger::Request { call, nth } | Trigger::Response { call, nth } = &mut self.trigger
+        {
+            (*call, *nth) = (name.into(), position);
+        }
+    }
+
     /// Which occurrence of its call triggers it, unless it is triggered by time.
     pub const fn nth_mut(&mut self) -> Option<&mut u32> {
         match &mut self.trigger {
@@ -386,11 +395,11 @@ pub struct Recipe {
     pub selection: Selection,
     #[serde(default, skip_serializing_if = "is_default")]
     pub observers: Observers,
-    /// In a saved recipe, the simulated date and the revision of the simulated machines.
+    /// In a saved recipe, the simulated date.
     #[serde(default)]
     pub date: Option<u32>,
-    #[serde(default)]
-    pub revision: u32,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub saved_by: SavedBy,
     #[serde(skip)]
     pub probe: Probe,
     /// In a saved recipe, the CPU architecture that it ran on, unless that is x86-64.
@@ -476,8 +485,8 @@ pub struct Expected {
 impl Recipe {
     pub const DEFAULT_ARCH: &str = "x86_64";
     pub const FORMAT: &str = "splitbrain-system-recipe";
-    /// The latest version. `behavior.rs` lists how the older ones differ.
-    pub const VERSION: u32 = 9;
+    /// Only a change to the file needs a new version. A change to the simulator does not.
+    pub const VERSION: u32 = 10;
 
     /// Whether the run consists of episodes.
     pub fn is_long(&self) -> bool {
@@ -543,6 +552,6 @@ impl Recipe {
 
     pub fn fault_free(file: PathBuf, seed: u64) -> Self {
         let (format, version) = (Self::FORMAT.into(), Self::VERSION);
-        Self { format, version, file, seed, ..Self::default() }
+        Self { format, version, file, seed, saved_by: SavedBy::this_program(), ..Self::default() }
     }
 }

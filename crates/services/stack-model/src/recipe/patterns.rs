@@ -15,7 +15,7 @@ use crate::text::secrets::Secrets;
 use crate::text::segment::is_word;
 
 /// The number of segments that are kept.
-pub const SEGMENTS: usize = 12;
+const SEGMENTS: usize = 12;
 /// This many short-lived values after one prefix are IDs.
 const SHORT_LIVED_MIN: usize = 8;
 /// This many values are IDs even if they recur.
@@ -56,30 +56,24 @@ impl Patterns {
         patterns
     }
 
-    /// Keeps this many segments, and replaces each ID with `*`.
-    pub fn apply(&self, server: &str, resource: &Resource, segments: usize) -> Resource {
+    /// Keeps the first segments, and replaces each ID with `*`.
+    pub fn apply(&self, server: &str, resource: &Resource) -> Resource {
         let mut resource = resource.clone();
         if let Some((separator, name)) = separator(&resource).zip(resource.name_mut()) {
-            *name = self.prefix(server, name, separator, segments).split_off(server.len() + 1);
+            *name = self.prefix(server, name, separator, SEGMENTS).split_off(server.len() + 1);
             name.pop();
         }
         resource
     }
 
     /// Like `apply`, but also redacts. The patterns know a redacted key by its label.
-    pub fn apply_redacted(
-        &self,
-        server: &str,
-        resource: &Resource,
-        segments: usize,
-        secrets: &Secrets,
-    ) -> Resource {
+    pub fn apply_redacted(&self, server: &str, resource: &Resource, secrets: &Secrets) -> Resource {
         let hide = |mut resource: Resource| {
             resource.name_mut().into_iter().for_each(|it| secrets.hide_in_call_name(it));
             resource
         };
         let labeled = secrets.has_label_for(resource.name()).then(|| hide(resource.clone()));
-        hide(self.apply(server, labeled.as_ref().unwrap_or(resource), segments))
+        hide(self.apply(server, labeled.as_ref().unwrap_or(resource)))
     }
 
     fn prefix(&self, server: &str, name: &str, separator: char, segments: usize) -> String {
@@ -154,7 +148,7 @@ mod tests {
             })
         });
         let patterns = Patterns::learn(&Vec::from_iter(samples));
-        assert_eq!(patterns.apply("app", &Resource::Path(path.into()), SEGMENTS).name(), expected);
+        assert_eq!(patterns.apply("app", &Resource::Path(path.into())).name(), expected);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Guesses whether a segment of a path or key is a name or an ID.
 
-/// The guess without evidence. Version 1 recipes depend on this exact rule.
+/// The guess without evidence.
 pub fn is_word(segment: &str) -> bool {
     matches!(segment.as_bytes(), [b'v', b'0'..=b'9'])
         || segment.len() <= 20

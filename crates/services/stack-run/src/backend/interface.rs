@@ -116,10 +116,6 @@ pub trait Backend {
 
     fn allow_breakpoints(&mut self, _is_allowed: bool) {}
 
-    fn caches_bytecode(&self) -> bool {
-        false
-    }
-
     /// Keeps the Python bytecode that has been compiled so far for hosts that start later.
     fn share_bytecode(&mut self) -> Result<()> {
         Ok(())

@@ -21,7 +21,6 @@ pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Pa
     let setup = Setup {
         names: vec!["setup".into()],
         paths: values.chain([target.into()]).collect(),
-        revision: system.revision,
         // The disk may be older than the run. Otherwise `date = "now"` would never hit the cache.
         date: system.date.map(|date| DEFAULT_DATE.min(date.into())),
         ..Setup::default()
@@ -43,6 +42,6 @@ pub(super) fn create(system: &System, server: &Path, launch: Launch, target: &Pa
 fn key(setup: &Setup, server: &Path, launch: &Launch) -> u64 {
     let files = (file_version(server), own_version(), file_version("/etc/localtime".as_ref()));
     let environment = (&launch.variables, VARIABLES.map(std::env::var_os));
-    let simulation = (setup.revision, setup.date(), launch.seed);
+    let simulation = (setup.date(), launch.seed);
     Fingerprint::of(&(files, &launch.command, environment, simulation)).0
 }

@@ -12,7 +12,7 @@ use splitbrain_machine::hooks::{Observation, TerminalRequest, Waiting};
 use splitbrain_machine::wire::{
     self, Input, Kind as Packet, MachineEvent, Order, Segment, Setup, What,
 };
-use splitbrain_machine::{Behavior, CALL, Core, Machine, SPIN};
+use splitbrain_machine::{CALL, Core, Machine, SPIN};
 use splitbrain_stack_model::config::{Check, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::time::{MS, SECOND};
@@ -141,7 +141,7 @@ impl<'a> Simulated<'a> {
 
     fn timer_slack(&self, host: HostId) -> Option<u64> {
         let slack_ms = self.system.program(host).preset?.timer_slack_ms?;
-        self.system.behavior().has_timer_slack.then_some(slack_ms * MS)
+        Some(slack_ms * MS)
     }
 
     /// The further hostnames of stubs and containers.
@@ -195,10 +195,9 @@ impl<'a> Simulated<'a> {
             forwards: self.forwards(host),
             stalls: self.stalls,
             paths,
-            revision: self.system.revision,
             date: self.system.date.map(u64::from),
             layers: self.layers(host),
-            bytecode: self.caches_bytecode().then(|| self.disks.bytecode()),
+            bytecode: Some(self.disks.bytecode()),
             timer_slack: self.timer_slack(host),
             watches_files: self.observations.is_some() && !is_known,
             hooks: launch.hooks.clone(),
@@ -459,16 +458,14 @@ impl Backend for Simulated<'_> {
         }
         let (seed, stdin) = (launch.seed, std::mem::take(&mut launch.stdin));
         let variables = &mut launch.variables;
-        if self.caches_bytecode() {
-            // The user's own variables come later, and replace these.
-            variables.insert(0, ("PYTHONPYCACHEPREFIX".into(), wire::BYTECODE.into()));
-            if !self.disks.is_complete {
-                // Many images turn this on, but then every run would compile the same modules.
-                variables.retain(|(name, _)| {
-                    launch.container.is_none() || name != "PYTHONDONTWRITEBYTECODE"
-                });
-                variables.insert(0, ("PYTHONDONTWRITEBYTECODE".into(), String::new()));
-            }
+        // The user's own variables come later, and replace these.
+        variables.insert(0, ("PYTHONPYCACHEPREFIX".into(), wire::BYTECODE.into()));
+        if !self.disks.is_complete {
+            // Many images turn this on, but then every run would compile the same modules.
+            variables.retain(|(name, _)| {
+                launch.container.is_none() || name != "PYTHONDONTWRITEBYTECODE"
+            });
+            variables.insert(0, ("PYTHONDONTWRITEBYTECODE".into(), String::new()));
         }
         let program = launch.into_program(&containers::roots(self.system, host));
         self.ask(host, What::Install(program));
@@ -588,8 +585,7 @@ impl Backend for Simulated<'_> {
     }
 
     fn initialize_disk(&mut self, host: HostId, server: &Path, launch: Launch) -> bool {
-        Behavior::of(self.system.revision).caches_preset_disks
-            && self.hosts[host].machine.is_none()
+        self.hosts[host].machine.is_none()
             && preset_disk::create(self.system, server, launch, &self.disks.initialized(host))
     }
 
@@ -645,10 +641,6 @@ impl Backend for Simulated<'_> {
 
     fn allow_breakpoints(&mut self, is_allowed: bool) {
         self.terminal.allows_breakpoints = is_allowed;
-    }
-
-    fn caches_bytecode(&self) -> bool {
-        Behavior::of(self.system.revision).caches_bytecode
     }
 
     fn share_bytecode(&mut self) -> Result<()> {

@@ -64,7 +64,7 @@ impl<'a> Client<'a> {
             position: 0,
             values: system.program(host).list_values(&launch.command),
             ever_captured: BTreeSet::new(),
-            cookies: CookieJar::new(system.behavior().http_style),
+            cookies: CookieJar::default(),
             done: BTreeSet::new(),
             retries: 0,
             may_have_effect: false,
@@ -170,9 +170,7 @@ impl<'a> Client<'a> {
             (false, true) => Step::Info,
             (false, false) => Step::Fail,
         });
-        let has_values = is_success
-            || self.system.behavior().captures_from_errors
-                && self.list.captures_from_error(request, response.status);
+        let has_values = is_success || self.list.captures_from_error(request, response.status);
         let has_captured = self.capture(Some(&response).filter(|_| has_values));
         if request.is_once && has_captured && !is_transient {
             self.done.insert(self.position);

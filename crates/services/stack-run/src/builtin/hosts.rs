@@ -385,10 +385,6 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.allow_breakpoints(is_allowed);
     }
 
-    fn caches_bytecode(&self) -> bool {
-        self.inner.caches_bytecode()
-    }
-
     fn share_bytecode(&mut self) -> Result<()> {
         self.inner.share_bytecode()
     }

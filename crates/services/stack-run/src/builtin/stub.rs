@@ -164,10 +164,7 @@ impl<'a> StubServer<'a> {
             Some(field) => canned.route.field(request, field),
             None => generated::id(self.system, self.host, self.last_id, name),
         };
-        let (headers, body) =
-            canned.content.render(&[], self.system.behavior().http_style, &|it| {
-                lookup(it).unwrap_or_default()
-            });
+        let (headers, body) = canned.content.render(&[], &|it| lookup(it).unwrap_or_default());
         let body = String::from_utf8_lossy(&body).into_owned();
         if let Some(webhook) = &canned.webhook {
             let response = Message { body: body.clone().into(), ..Message::default() };

@@ -3,7 +3,6 @@
 use splitbrain_core::End;
 use splitbrain_stack_model::config::{Builtin, config_error, parse};
 use splitbrain_stack_model::ids::ConnectionId;
-use splitbrain_stack_model::recipe::fault::Recipe;
 
 use super::Certificates;
 use super::stub::StubServer;
@@ -18,13 +17,12 @@ const PAYMENTS: &str = include_str!("../../../../../demos/payments/system.toml")
 /// Runs a request list against a server that returns these statuses, and 200 after them.
 /// A status of 0 means that the server does not respond.
 fn run(requests: &str, statuses: &'static [u16]) -> Record {
-    replay(Recipe::VERSION, &format!("requests = [{requests}]"), statuses)
+    run_client(&format!("requests = [{requests}]"), statuses)
 }
 
-fn replay(version: u32, keys: &str, statuses: &'static [u16]) -> Record {
+fn run_client(keys: &str, statuses: &'static [u16]) -> Record {
     let text = format!("machines.app = 'x'\nclients.c = {{ timeout = '200ms', {keys} }}");
-    let mut system = parse(&text).unwrap();
-    system.replayed_version = Some(version);
+    let system = parse(&text).unwrap();
     let mut statuses = statuses.iter();
     let result = execute(
         &system,
@@ -35,7 +33,7 @@ fn replay(version: u32, keys: &str, statuses: &'static [u16]) -> Record {
                 io.respond(connection, status);
             }
         }),
-        &Recipe { version, ..recipe(Vec::new()) },
+        &recipe(Vec::new()),
     );
     result.ok().unwrap().record
 }
@@ -73,22 +71,21 @@ fn a_login_is_repeated_until_it_works_and_again_after_a_401() {
 #[test]
 fn only_a_new_session_captures_from_an_expected_error() {
     let requests = "{ get = '{app}/me', expect = 401, capture.t = 'header.Content-Length' }, { get = '{app}/{t}' }";
-    for (version, is_new, captures) in [(6, true, true), (5, true, false), (7, false, false)] {
+    for is_new in [true, false] {
         let keys = format!("new-session = {is_new}, requests = [{requests}]");
-        let record = replay(version, &keys, &[401; 1_000]);
-        assert_eq!(record.calls.iter().any(|it| it.text == "GET /0"), captures, "{version}");
+        let record = run_client(&keys, &[401; 1_000]);
+        assert_eq!(record.calls.iter().any(|it| it.text == "GET /0"), is_new);
     }
     let lacking = "{ post = '{app}/a', expect = 409, capture.t = 'id' }";
     assert!(run(lacking, &[409; 1_000]).calls.len() > 1);
 }
 
 #[test]
-fn routing_parameters_name_a_request_except_in_older_recipes() {
+fn routing_parameters_name_a_request() {
     let keys = "requests = [{ post = '{app}/?action=save&id={number}' }, { post = '{app}/', form.op = 'add' }]";
-    for (version, expected) in [(6, ["POST /"; 2]), (7, ["POST /?action=save", "POST /?op=add"])] {
-        let calls = replay(version, keys, &[]).calls.raw;
-        assert_eq!([0, 1].map(|it| calls[it].kind.signature.to_string()), expected);
-    }
+    let calls = run_client(keys, &[]).calls.raw;
+    let names = [0, 1].map(|it| calls[it].kind.signature.to_string());
+    assert_eq!(names, ["POST /?action=save", "POST /?op=add"]);
 }
 
 #[test]

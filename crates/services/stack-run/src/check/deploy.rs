@@ -16,8 +16,6 @@ use super::failure::{DEPLOY_BLOCKED, DEPLOY_ERRORS, DEPLOY_FAILED, Failure, Unre
 use super::series::{self, Source};
 use crate::record::{Call, Entry, EntryKind, ExitCause, Record, StepReport};
 
-/// The only rejections that count in recipes up to version 4.
-const INCOMPATIBLE: [&str; 9] = ["400", "401", "403", "404", "405", "406", "410", "415", "422"];
 /// How long a caller may take to notice that an instance has closed its connection.
 const CLOSE_DELAY: u64 = 100 * MS;
 /// A worker's errors count once there are this many in a row, over this time.
@@ -50,6 +48,11 @@ fn calls_between(record: &Record, first: &Call, last: CallId) -> usize {
     between.filter(|it| it.from == first.from && it.is_served()).count()
 }
 
+/// SQLSTATE class 42 includes unknown tables and columns.
+fn is_schema_error(call: &Call) -> bool {
+    !call.kind.signature.is_http() && call.code().starts_with("42")
+}
+
 impl StepRun<'_> {
     /// Blocked queries are listed before failed requests, because they may be the cause.
     pub(crate) fn assess(&self) -> (StepReport, Vec<Failure>) {
@@ -71,7 +74,7 @@ impl StepRun<'_> {
                     && (Some(request.sent)..=request.ended).contains(&call.ended)
             };
             let is_its_retry = |call: &&Call| {
-                recipe.behavior().deploy_awaits_calls
+                !recipe.ends_with_clients
                     && request.outcome() == Some(Outcome::Rejected)
                     && (call.from, &call.text) == (request.from, &request.text)
                     && call.sent < request.sent
@@ -95,7 +98,7 @@ impl StepRun<'_> {
         let blocked = blockage.filter(|it| it.length > step.max_blocked);
         let mut failures = Vec::from_iter(blocked.map(|it| self.blocked(&it, &report)));
         failures.extend((report.failed > step.max_failed).then(|| self.errors(&failed, &report)));
-        if recipe.behavior().deploy_awaits_calls {
+        if !recipe.ends_with_clients {
             failures.extend(self.crash().into_iter().chain(self.background_errors()));
         }
         failures.retain(|it| !recipe.muted.contains(&it.kind(system)));
@@ -174,22 +177,16 @@ impl StepRun<'_> {
         let name = || request.kind.name(self.system);
         match request.outcome() {
             Some(Outcome::Failed) => true,
-            Some(outcome) if self.recipe.behavior().deploy_awaits_calls => {
+            // A scenario has no fault-free run that would show which rejections are usual.
+            Some(outcome) if self.recipe.ends_with_clients => {
+                outcome == Outcome::Rejected && is_schema_error(request)
+            }
+            Some(outcome) => {
                 // Unlike a request list, other clients follow a route that has moved.
                 let is_followed = self.system.program(request.from).builtin.is_none()
                     && !matches!(request.code(), "302" | "303");
                 (outcome == Outcome::Rejected || request.is_redirect() && !is_followed)
                     && !self.is_usual(request)
-            }
-            Some(Outcome::Success) => false,
-            // SQLSTATE class 42 includes unknown tables and columns.
-            Some(Outcome::Rejected) if !request.kind.signature.is_http() => {
-                request.code().starts_with("42")
-            }
-            Some(Outcome::Rejected) => {
-                INCOMPATIBLE.contains(&request.code())
-                    && self.recipe.expected.get(&name()).is_some_and(|it| it.always_succeeded)
-                    && !self.recipe.short_lived.contains(&name())
             }
             None => request.class != CallClass::Opaque && !self.recipe.long_polls.contains(&name()),
         }

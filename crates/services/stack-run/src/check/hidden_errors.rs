@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_stack_model::recipe::behavior::Behavior;
+use splitbrain_stack_model::protocol::SMTP;
 
 use crate::record::Call;
 
@@ -38,7 +38,7 @@ pub(crate) struct HiddenErrors<'a> {
 }
 
 /// `calls` are those of one command.
-pub(crate) fn find<'a>(calls: &[&'a Call], behavior: Behavior) -> HiddenErrors<'a> {
+pub(crate) fn find<'a>(calls: &[&'a Call]) -> HiddenErrors<'a> {
     let (mut found, mut later_successes) = (HiddenErrors::default(), BTreeSet::new());
     for call in calls.iter().rev().filter(|it| it.outcome().is_some()) {
         if call.has_succeeded() {
@@ -51,9 +51,9 @@ pub(crate) fn find<'a>(calls: &[&'a Call], behavior: Behavior) -> HiddenErrors<'
         if later_successes.contains(&call.text) || is_routine(call) {
             continue;
         }
-        let is_lenient =
-            call.protocol.is_some_and(|it| behavior.lenient_protocols.contains(&it.name));
-        if is_lenient || may_be_ignored(call) {
+        // A script need not care whether its mail was accepted.
+        let is_mail = call.protocol.is_some_and(|it| it.name == SMTP.name);
+        if is_mail || may_be_ignored(call) {
             found.doubtful = Some(call);
         } else {
             found.fatal = Some(call);
@@ -92,7 +92,7 @@ mod tests {
     fn severity(calls: &str, message: &str) -> &'static str {
         let mut record = record(&system(""), 0, &format!("app db {calls}"));
         record.calls.raw[0].response.as_mut().unwrap().text = message.into();
-        match find(&Vec::from_iter(&record.calls), Behavior::of(5)) {
+        match find(&Vec::from_iter(&record.calls)) {
             HiddenErrors { fatal: Some(_), .. } => "fatal",
             HiddenErrors { doubtful: Some(_), .. } => "doubtful",
             _ => "fine",
@@ -132,15 +132,13 @@ mod tests {
     }
 
     #[test]
-    fn only_an_old_recipe_tolerates_a_lost_mysql_write() {
-        for (protocol, version, is_fatal) in
-            [("mysql", 4, false), ("mysql", 5, true), ("postgres", 4, true)]
-        {
+    fn only_a_lost_mail_is_tolerated() {
+        for (protocol, is_fatal) in [("smtp", false), ("mysql", true), ("postgres", true)] {
             let mut record = record(&system(""), 0, "app db INSERT t: 1146");
             record.calls.raw[0].protocol =
                 splitbrain_stack_model::protocol::Protocol::named(protocol);
-            let found = find(&Vec::from_iter(&record.calls), Behavior::of(version).during_setup());
-            assert_eq!(found.fatal.is_some(), is_fatal, "{protocol} {version}");
+            let found = find(&Vec::from_iter(&record.calls));
+            assert_eq!(found.fatal.is_some(), is_fatal, "{protocol}");
         }
     }
 

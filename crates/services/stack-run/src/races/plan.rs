@@ -29,7 +29,7 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
             Vec::from_iter(step.writes_logs.then_some(PairKind::Twice))
         };
         let may_deadlock = step.burst_point.is_some() && (step.writes || step.nests_calls);
-        if may_deadlock && !step.request.is_stream && system.behavior().has_further_trials {
+        if may_deadlock && !step.request.is_stream {
             own.push(PairKind::Burst);
         }
         for (kind, b) in own.into_iter().map(|it| (it, a)).chain(with_others(steps, a)) {
@@ -57,9 +57,7 @@ pub(crate) fn names(steps: &[Step], pair: &Pair) -> [String; 2] {
 /// The reads that one side's user sends after a pair. Caches are judged only by what they return.
 pub(crate) fn later_reads(system: &System, steps: &[Step], pair: &Pair, side: usize) -> Vec<usize> {
     let is_retry = pair.kind == PairKind::Retry;
-    let skips_reads =
-        is_retry && !system.behavior().has_further_trials || pair.kind == PairKind::Burst;
-    if skips_reads || side == B && !pair.kind.has_two_users() {
+    if pair.kind == PairKind::Burst || side == B && !pair.kind.has_two_users() {
         return Vec::new();
     }
     let own = pair.steps[side];
@@ -123,10 +121,6 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
     kinds.extend(is_personal.then_some(PairKind::SameObject));
     kinds.extend(step.reads_replica.then_some(PairKind::Lag));
     kinds.extend(step.webhook.map(|_| PairKind::Redelivery));
-    if !system.behavior().has_further_trials {
-        kinds.extend(step.commits_twice.then_some(PairKind::Retry));
-        return kinds;
-    }
     kinds.extend((step.calls > 0).then_some(PairKind::Retry));
     // Sharing all that the user has created is the same as `SameObject`.
     let is_last_write = |creator: usize| steps[creator + 1..position].iter().all(|it| !it.writes);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::ids::{CallId, Side};
-use splitbrain_stack_model::protocol::{CallClass, Flow};
+use splitbrain_stack_model::protocol::Flow;
 
 use crate::record::footprint::{Footprint, is_redis};
 use crate::record::{CallKind, Record};
@@ -93,12 +93,6 @@ pub fn holds(record: &Record, ids: &[CallId], other: Option<&Footprint>) -> Vec<
         }
     }
     points
-}
-
-/// The calls that make a write durable after an earlier one already has.
-pub(crate) fn later_commits(record: &Record, ids: &[CallId]) -> Vec<Point> {
-    let commits = (0..ids.len()).filter(|it| record.calls[ids[*it]].class == CallClass::Write);
-    commits.skip(1).map(|at| point_at(record, ids, at, Side::Caller)).collect()
 }
 
 pub(super) fn point_at(record: &Record, ids: &[CallId], at: usize, sender: Side) -> Point {

@@ -43,8 +43,6 @@ pub struct Step {
     /// The captures whose values came from a stub, each with its JSON pointer in that response.
     pub(crate) from_stub: Vec<(String, String)>,
     pub(crate) reads_replica: bool,
-    /// Whether it makes more than one write durable.
-    pub(crate) commits_twice: bool,
     /// The stores without tables that it writes to, each with the names of what it writes.
     pub(crate) uncompared: BTreeMap<Uncompared, BTreeSet<String>>,
     pub(crate) sets_cookie: bool,

@@ -5,17 +5,15 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::SharedSort;
-use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, ProgramId};
-use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Suspect};
 
 use super::facts::{Fact, Subject};
 use super::gaps::Gaps;
 use super::points::{self, Cut, Point};
 use crate::check::race::{Harm, RACE_ERROR};
+use crate::record::Record;
 use crate::record::footprint::Footprint;
-use crate::record::{CallKind, Record};
 
 pub const A: usize = 0;
 pub const B: usize = 1;
@@ -40,9 +38,7 @@ pub(crate) enum Schedule {
     Lagging,
     /// A and all later steps. A is repeated before the step with this offset, or at the end.
     Redelivered(Option<usize>),
-    /// A loses a connection, and is retried.
-    Cut(Point),
-    /// The same, at any call. A is only retried if it gets an error.
+    /// One of the calls of A fails. A is retried if it gets an error.
     Fail(Box<Cut>),
 }
 
@@ -354,16 +350,12 @@ impl Schedule {
 
     /// The schedules to compare with the references, starting with the most promising.
     pub(crate) fn candidates(
-        system: &System,
         record: &Record,
         pair: &Pair,
         references: &[(Self, Trial)],
     ) -> Vec<Self> {
         let own = references.last().map(|it| it.1.calls_of(Some(A))).unwrap_or_default();
         let everywhere = || points::holds(record, &own, None).into_iter();
-        let may_reset = |CallKind { from, to, .. }: &CallKind| {
-            [from, to].iter().all(|it| system.programs[**it].survives.contains(&FaultKind::Reset))
-        };
         match pair.kind {
             PairKind::Timers => {
                 everywhere().filter(|it| it.skip == 0).map(Some).map(Self::Ticks).collect()
@@ -373,10 +365,6 @@ impl Schedule {
             }
             PairKind::Lag => vec![Self::Lagging],
             PairKind::Redelivery => [1, usize::MAX].map(Some).map(Self::Redelivered).into(),
-            PairKind::Retry => {
-                let commits = points::later_commits(record, &own).into_iter();
-                commits.filter(|it| may_reset(&it.kind)).map(Self::Cut).collect()
-            }
             _ => Self::overlaps(record, pair, references),
         }
     }

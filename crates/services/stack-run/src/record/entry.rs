@@ -1,16 +1,16 @@
-//! The entries of a run's log. They are data: `wording.rs` describes them in reports, and
-//! `digest.rs` hashes them.
+//! The entries of a run's log. They are data: `wording.rs` describes them in reports, and their
+//! hash is part of the run's digest.
 
 use splitbrain_stack_model::ids::{CallId, FaultId, HostId, OperationId};
 
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub struct Entry {
     pub at: u64,
     pub host: HostId,
     pub kind: EntryKind,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub enum EntryKind {
     RequestSent(CallId),
     RequestReceived(CallId),
@@ -70,7 +70,7 @@ pub enum TrialEvent {
 }
 
 /// What a fault did. Unless a variant names another host, it affects the host of its entry.
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub enum FaultEffect {
     Lost {
         message: MessageKind,
@@ -137,7 +137,7 @@ pub enum FaultEffect {
     },
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Hash)]
 pub enum MessageKind {
     Request,
     Response,
@@ -145,13 +145,13 @@ pub enum MessageKind {
 }
 
 /// The links between two groups of machines. An empty group stands for all others.
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub struct Links {
     pub groups: [Vec<String>; 2],
     pub both_ways: bool,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub enum FailoverCause {
     ReplicationStalled,
     ReadOnly,
@@ -159,13 +159,13 @@ pub enum FailoverCause {
     RegionCutOff(String),
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Hash)]
 pub enum Ending {
     PartitionHealed,
     Resumed,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub enum ExitCause {
     /// It exited with this status after SIGTERM.
     Stopped(String),
@@ -185,7 +185,7 @@ impl ExitCause {
     }
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Hash)]
 pub enum DeployEvent {
     MigrationStarted,
     MigrationFinished,

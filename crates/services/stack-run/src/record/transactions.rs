@@ -149,7 +149,7 @@ mod tests {
     /// The effects of the writes that a Redis transaction has queued, given the reply to its end.
     fn queued_effects(end: &str, reply: &str) -> Vec<DataEffect> {
         let template = record(&system(""), 0, "app db X: lost").calls.pop().unwrap();
-        let mut decoder = ConnectionDecoder::new(Protocol::named("redis"), &[]);
+        let mut decoder = ConnectionDecoder::new(Protocol::named("redis"));
         let mut record = Record::default();
         let commands = format!("multi\r\nset a 1 xx\r\nrpush b 1\r\n{end}\r\n");
         for event in decoder.feed(Side::Caller, commands.as_bytes()) {

@@ -1,4 +1,4 @@
-//! Describes log entries for reports. Changing this wording does not affect any digest.
+//! Describes log entries for reports.
 
 use splitbrain_histories::show::visible::{listed, plural};
 use splitbrain_stack_model::config::System;

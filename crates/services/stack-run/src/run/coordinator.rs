@@ -5,7 +5,6 @@
 use splitbrain_stack_model::config::{Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, CheckId, ConnectionId, FaultId, HostId, Side};
 use splitbrain_stack_model::protocol::Flow;
-use splitbrain_stack_model::recipe::behavior::Behavior;
 use splitbrain_stack_model::recipe::fault::{FaultKind, Recipe};
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_model::time::MS;
@@ -119,7 +118,6 @@ impl<'a> Run<'a> {
     pub(super) fn new(
         environment: Environment<'a>,
         recipe: &'a Recipe,
-        behavior: Behavior,
         backend: &'a mut dyn Backend,
     ) -> Self {
         let Environment { system, installed, is_real, on_fault, .. } = environment;
@@ -134,7 +132,7 @@ impl<'a> Run<'a> {
             true => Some(Purpose::Debugging),
             false => finds_lines.then_some(Purpose::SourceLines),
         };
-        let settings = Settings { hooks, installed, is_real, seed, behavior, patterns, routes };
+        let settings = Settings { hooks, installed, is_real, seed, patterns, routes };
         let (mut clients, mut pacer) =
             (Clients::new(system, recipe), Pacer::new(recipe.never_suspends));
         match environment.mode.experiment {

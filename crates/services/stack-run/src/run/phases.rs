@@ -85,7 +85,7 @@ fn new_run<'a>(
     backend: &'a mut dyn Backend,
     recipe: &'a Recipe,
 ) -> Run<'a> {
-    let mut run = Run::new(environment, recipe, recipe.behavior(), backend);
+    let mut run = Run::new(environment, recipe, backend);
     if recipe.observers.rows {
         run.world.observe_commits();
     }

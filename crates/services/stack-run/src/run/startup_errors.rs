@@ -108,11 +108,7 @@ pub(super) fn not_ready(world: &World<'_>, host: HostId) -> String {
 pub(super) fn with_logs(world: &World<'_>, halt: Halt) -> Halt {
     let Halt::Error(mut message, _) = halt else { return halt };
     world.record.secrets.hide(&mut message);
-    let mut logs = world.record.log_files(world.system);
-    if !world.settings.behavior.redacts_variables_at_once {
-        logs.values_mut().chain([&mut message]).for_each(|it| world.system.secrets.hide(it));
-    }
-    Halt::Error(message, logs)
+    Halt::Error(message, world.record.log_files(world.system))
 }
 
 fn container_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {

@@ -1,4 +1,3 @@
 //! Tests of whole runs on the scripted backend.
 
-mod digests;
 mod heuristics;

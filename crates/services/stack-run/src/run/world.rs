@@ -39,7 +39,6 @@ use splitbrain_stack_model::config::{Container, Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::messages::http::Route;
 use splitbrain_stack_model::protocol::Outcome;
-use splitbrain_stack_model::recipe::behavior::Behavior;
 use splitbrain_stack_model::recipe::patterns::Patterns;
 pub(super) use traffic::Outgoing;
 use typed_index_collections::TiVec;
@@ -85,7 +84,6 @@ pub(super) struct Settings<'a> {
     pub(super) is_real: bool,
     pub(super) seed: u64,
     pub(super) hooks: Option<Purpose>,
-    pub(super) behavior: Behavior,
     pub(super) patterns: &'a Patterns,
     /// The client requests to record as operations, each with the field that holds its ID.
     pub(super) routes: Vec<&'a (Route, String)>,
@@ -128,17 +126,13 @@ impl<'a> World<'a> {
     ) -> Self {
         let mut network = Network::new(settings.seed);
         network.regions = system.regions.clone();
-        let mut record = Record::default();
-        record.secrets.defers_further = !settings.behavior.redacts_encodings_at_once;
-        if settings.behavior.redacts_variables_at_once {
-            record.secrets.extend(&system.secrets);
-        }
+        let record = Record { secrets: system.secrets.clone(), ..Record::default() };
         Self {
             system,
             backend,
             hosts: system.hosts.iter().map(|_| Host::default()).collect(),
             network,
-            calls: CallTracker::new(system, settings.patterns, settings.behavior),
+            calls: CallTracker::new(system, settings.patterns),
             observed: ObservedOperations::new(settings.routes.clone()),
             origins: Origins::new(system),
             requests: OwnRequests::default(),

@@ -21,7 +21,6 @@ use splitbrain_histories::show::visible::shown;
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{SYSCALL_LOG, folders, wire};
 use splitbrain_stack_model::config::{Installed, System};
-use splitbrain_stack_model::recipe::fault::Recipe;
 
 use crate::backend::{DiskCache, Disks, Observations, own_version};
 use crate::output::write_err;
@@ -70,8 +69,7 @@ impl<'a> SetupCache<'a> {
             system.programs.iter().any(|it| it.context.variables.contains_key("PYTHONBREAKPOINT"));
         let project = (&system.directory, system.file.file_name(), debugs);
         let build = own_version()?;
-        let versions = (system.revision, system.replayed_version.unwrap_or(Recipe::VERSION));
-        let key = Fingerprint::of(&(project, build, versions, std::mem::discriminant(&stage))).0;
+        let key = Fingerprint::of(&(project, build, std::mem::discriminant(&stage))).0;
         let programs = stage.programs(system, installed);
         let settings = Settings::new(system, installed, stage, &programs);
         let copied =
@@ -141,7 +139,7 @@ impl<'a> SetupCache<'a> {
     fn save(&self, disks: &Disks, receipt: &Receipt) -> io::Result<()> {
         let staging = private_directory(disks)?;
         let results = match self.stage {
-            Stage::Steps | Stage::Whole => disks.results(self.system),
+            Stage::Steps => disks.results(self.system),
             Stage::WarmUp { .. } => vec![disks.bytecode()],
         };
         for directory in results.iter().filter(|it| it.exists()) {

@@ -84,7 +84,9 @@ pub fn merge(directories: &[PathBuf], json: bool) -> Result<u8> {
 pub fn worker_main(queue: Queue, stop: Stop) -> ExitCode {
     let work = || {
         let request = std::env::args().nth(1).context("use 'splitbrain campaign' instead")?;
-        run(&serde_json::from_str(&request)?, Some(queue), stop()?)
+        let request: Request = serde_json::from_str(&request)?;
+        splitbrain_machine::SavedBy::set_fingerprint(request.splitbrain.clone());
+        run(&request, Some(queue), stop()?)
     };
     splitbrain_machine::serve_if_asked().unwrap_or_else(|| {
         let status = work().inspect_err(|why| _ = write_err(&format!("error: {why:#}\n")));

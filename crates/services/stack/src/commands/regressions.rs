@@ -2,7 +2,6 @@
 
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
 use std::{fs, panic, thread};
 
 use anyhow::{Context, Result};
@@ -19,7 +18,7 @@ use crate::evidence::experiments::Lab;
 use crate::evidence::findings::accepted_at;
 use crate::options::Options;
 use crate::replay::saved_run::SavedRun;
-use crate::replay::{repeat, test_fix};
+use crate::replay::{repeat_saved, test_fix};
 use crate::report::{Regression, RegressionStatus, Verdict};
 use crate::search::culprits;
 
@@ -28,8 +27,6 @@ const EXTENSION: &str = "regressions";
 #[derive(Default)]
 pub(crate) struct Suite {
     tests: Vec<(PathBuf, SavedRun)>,
-    /// The systems for the tests from earlier versions, each of which needs a setup of its own.
-    older: Vec<System>,
     /// The number of tests that the options leave out.
     skipped: u64,
 }
@@ -71,9 +68,8 @@ impl Suite {
         for file in files {
             let mut saved = SavedRun::parse(&file, &read_text(&file)?)?;
             saved.recipe.file.clone_from(&system.file);
-            if !suite.older.iter().chain([system]).any(|it| saved.runs_on(it)) {
-                suite.older.push(saved.system()?);
-            }
+            // All tests share the setup of the search, and so its date.
+            saved.recipe.date = None;
             suite.tests.push((file, saved));
         }
         Ok(suite)
@@ -81,42 +77,32 @@ impl Suite {
 
     /// `runner` has been set up. `progress` gets the names of the tests that are running.
     pub(crate) fn run<'a>(
-        &'a self,
-        (runner, setup): (&Runner<'a>, &SetupResult),
+        &self,
+        runner: &Runner<'a>,
+        setup: &SetupResult,
         threads: usize,
-        stop: &'a AtomicBool,
         progress: &dyn Fn(&str),
     ) -> Result<Results<'a>, Halt> {
         let mut results = Results { tests: Vec::new(), failure: None, skipped: self.skipped };
-        let mut left = Vec::from_iter(&self.tests);
-        let mut run_on = |runner: &Runner<'a>, setup: &SetupResult| {
-            let own = Vec::from_iter(left.extract_if(.., |it| it.1.runs_on(runner.system)));
-            for batch in own.chunks(threads.max(1)) {
-                progress(&Vec::from_iter(batch.iter().map(|it| name(&it.0))).join(", "));
-                let verdicts = thread::scope(|scope| {
-                    let jobs = batch.iter().map(|it| scope.spawn(|| run_one(runner, setup, &it.1)));
-                    let jobs = Vec::from_iter(jobs).into_iter();
-                    Vec::from_iter(
-                        jobs.map(|it| it.join().unwrap_or_else(|it| panic::resume_unwind(it))),
-                    )
-                });
-                let mut outcome = Ok(());
-                for ((file, _), verdict) in batch.iter().zip(verdicts) {
-                    outcome = outcome.and(
-                        verdict.map(|it| results.add(file, it)).map_err(|it| in_test(file, it)),
-                    );
-                }
-                outcome?;
+
+        let outcome = self.tests.chunks(threads.max(1)).try_for_each(|batch| {
+            progress(&Vec::from_iter(batch.iter().map(|it| name(&it.0))).join(", "));
+            let verdicts = thread::scope(|scope| {
+                let jobs = batch.iter().map(|it| scope.spawn(|| run_one(runner, setup, &it.1)));
+                let jobs = Vec::from_iter(jobs).into_iter();
+                Vec::from_iter(
+                    jobs.map(|it| it.join().unwrap_or_else(|it| panic::resume_unwind(it))),
+                )
+            });
+
+            let mut outcome = Ok(());
+            for ((file, saved), verdict) in batch.iter().zip(verdicts) {
+                let added = verdict.map(|verdict| results.add(file, saved, verdict));
+                outcome = outcome.and(added.map_err(|halt| in_test(file, halt)));
             }
-            Ok::<_, Halt>(())
-        };
-        let outcome = run_on(runner, setup).and_then(|()| {
-            self.older.iter().try_for_each(|system| {
-                let mut runner = Runner::new(system, false, stop).map_err(Halt::because)?;
-                let setup = runner.set_up()?;
-                run_on(&runner, &setup)
-            })
+            outcome
         });
+
         if let Err(halt) = outcome {
             let Some(failure) = &mut results.failure else { return Err(halt) };
             failure.warnings.push(early_end("the regression tests", halt));
@@ -162,7 +148,7 @@ fn run_one<'a>(
         runner.run(it, Mode { experiment, ..Mode::default() }, &|| false)
     };
     let lab = Lab { system: runner.system, is_real: false, execute };
-    let test = |it: &Recipe| test_fix(runner.system, lab, setup, saved, repeat(lab, it)?);
+    let test = |it: &Recipe| test_fix(runner.system, lab, setup, saved, repeat_saved(lab, it)?);
     let (mut recipe, mut verdict) = (saved.recipe.clone(), test(&saved.recipe)?);
     while let Some((_, failure)) = acceptance(&verdict).and(verdict.failure())
         && recipe.races == RaceRun::None
@@ -209,7 +195,7 @@ impl<'a> Results<'a> {
         Ok(verdict)
     }
 
-    fn add(&mut self, file: &Path, mut verdict: Verdict<'a>) {
+    fn add(&mut self, file: &Path, saved: &SavedRun, mut verdict: Verdict<'a>) {
         let failure = verdict.failure();
         let (status, message) = match failure {
             Some((_, failure)) => match acceptance(&verdict) {
@@ -226,7 +212,8 @@ impl<'a> Results<'a> {
         };
         let (name, file) = (name(file), file.display().to_string());
         let finding = failure.map(|it| it.1.id().into());
-        self.tests.push(Regression { name, file, status, finding, message });
+        let saved_by = saved.recipe.saved_by.other_program();
+        self.tests.push(Regression { name, file, status, finding, message, saved_by });
         if status == RegressionStatus::Failed {
             // Unlike in `replay`, this very run is saved.
             verdict.result.iter_mut().for_each(|it| it.record.hides_steps = false);

@@ -83,8 +83,8 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
         }
         let before = Instant::now();
         let progress = &|names: &str| status.set(&format!("  running regression tests: {names}"));
-        let regressions = status
-            .during(&0.into(), || suite.run((&runner, &setup), options.threads, stop, progress))?;
+        let regressions =
+            status.during(&0.into(), || suite.run(&runner, &setup, options.threads, progress))?;
         // The time limit and the progress are about the search.
         let begin = begin + before.elapsed();
         runner.faults.store(0, Relaxed);

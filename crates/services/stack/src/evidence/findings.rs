@@ -67,17 +67,8 @@ pub(crate) fn accepted_at<'a>(
         entry.kind.id == kind.id
             && (entry.kind.check.is_none() || entry.kind.check == kind.check)
             && (entry.at.is_empty()
-                || entry.at.iter().any(|it| location.is_some_and(|at| covers(it, at))))
+                || entry.at.iter().any(|it| location.is_some_and(|at| names_call(it, at))))
     })
-}
-
-/// Earlier releases did not decode SMTP, so an older entry names all of its calls `bytes`.
-fn covers(entry: &str, location: &str) -> bool {
-    const SMTP_CALLS: [&str; 11] = [
-        "AUTH", "DATA", "EHLO", "HELO", "MAIL", "NOOP", "QUIT", "RCPT", "RSET", "SEND", "STARTTLS",
-    ];
-    let call = entry.strip_suffix("bytes").and_then(|link| location.strip_prefix(link));
-    names_call(entry, location) || call.is_some_and(|it| SMTP_CALLS.contains(&it))
 }
 
 /// The further findings of a run's checks that no entry accepts, with their secrets redacted.

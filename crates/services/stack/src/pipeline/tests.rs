@@ -275,14 +275,10 @@ fn faults_reach_calls_whose_ids_look_like_words() {
 }
 
 #[test]
-fn refused_connections_are_paced_except_in_old_recipes() {
+fn refused_connections_are_paced() {
     let system = parse(FILE).unwrap();
-    let [old, new] = [1, 2].map(|version| {
-        let recipe =
-            crate::testing::recipe(vec![Fault::injected(FaultKind::Crash, "app", 100, 1_000)]);
-        let result =
-            execute_in(Mode::default(), &system, CORRECT.script(), &Recipe { version, ..recipe });
-        result.ok().unwrap().record.calls.iter().filter(|it| !it.is_served()).count()
-    });
-    assert!(old > 500 && new < 35, "{old} {new}");
+    let recipe = crate::testing::recipe(vec![Fault::injected(FaultKind::Crash, "app", 100, 1_000)]);
+    let result = execute_in(Mode::default(), &system, CORRECT.script(), &recipe);
+    let refused = result.ok().unwrap().record.calls.iter().filter(|it| !it.is_served()).count();
+    assert!((1..35).contains(&refused), "{refused}");
 }

@@ -5,19 +5,40 @@ use std::env::consts::ARCH;
 use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::recipe::fault::Recipe;
+use splitbrain_stack_model::recipe::fault::{Original, Recipe};
 use splitbrain_stack_run::run::RunResult;
 
-/// Returns a label and a sentence, unless the recipe is too old to tell.
+/// Returns a label and a sentence, unless the recipe does not tell.
 pub(crate) fn compare(
     system: &System,
     saved: &Recipe,
     replayed: &RunResult,
 ) -> Option<(&'static str, String)> {
-    let original = saved.original.as_ref()?;
-    if original.digest == format!("{:016x}", replayed.record.digest?) {
+    let digest = replayed.record.digest.map(|digest| format!("{digest:016x}"));
+    if saved.original.as_ref().is_some_and(|original| digest.as_ref() == Some(&original.digest)) {
         return Some(("identical", "every call, log line and time matches the saved run".into()));
     }
+
+    let changes = saved.original.as_ref().map(|original| changes(system, saved, original));
+    if let Some(program) = saved.saved_by.other_program() {
+        let mut sentence = format!("{program} saved this run, so its calls and timing may differ");
+        if let Some(changes) = changes.filter(|changes| !changes.is_empty()) {
+            sentence += &format!(". What else changed: {}", listed(&changes));
+        }
+        return Some(("differs", sentence));
+    }
+
+    let changes = digest.and(changes)?;
+    let sentence = match (changes.is_empty(), system.image_ids().is_empty()) {
+        (false, _) => format!("this is not the saved run. What changed: {}", listed(&changes)),
+        (true, true) => "this is not the saved run, so your code or an installed program changed".into(),
+        (true, false) => "this is not the saved run. The images are the same, so check the Compose file, its variables and mounted files, and any host programs".into(),
+    };
+    Some(("differs", sentence))
+}
+
+/// The inputs that are known to have changed since the run was saved.
+fn changes(system: &System, saved: &Recipe, original: &Original) -> Vec<String> {
     let images = system.image_ids();
     let machines = set_of(images.keys().chain(original.images.keys()));
     let changed =
@@ -37,10 +58,5 @@ pub(crate) fn compare(
     );
     let is_edited = original.config != format!("{:016x}", system.checksum);
     causes.extend(is_edited.then(|| system.file.display().to_string()));
-    let sentence = match (causes.is_empty(), images.is_empty()) {
-        (false, _) => format!("this is not the saved run. What changed: {}", listed(&causes)),
-        (true, true) => "this is not the saved run, so your code or an installed program changed".into(),
-        (true, false) => "this is not the saved run. The images are the same, so check the Compose file, its variables and mounted files, and any host programs".into(),
-    };
-    Some(("differs", sentence))
+    causes
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
+use splitbrain_stack_model::recipe::migrate;
 
 pub(crate) struct SavedRun {
     pub(crate) recipe: Recipe,
@@ -37,36 +38,21 @@ impl SavedRun {
             needs: Needs,
         }
         let (name, text) = (file.display(), text.trim_start_matches('\u{feff}'));
-        let recipe: Recipe = serde_json::from_str(text).with_context(|| name.to_string())?;
-        let is_known = recipe.format == Recipe::FORMAT
-            && (1..=Recipe::VERSION).contains(&recipe.version)
-            && recipe.revision <= splitbrain_machine::wire::REVISION;
-        ensure!(
-            is_known,
-            "{name} was written by a newer version of splitbrain; upgrade to replay it"
-        );
+        let recipe = migrate::read(text).with_context(|| name.to_string())?;
         check_fault_times(file, &recipe.faults)?;
         let Extras { needs } = serde_json::from_str(text).with_context(|| name.to_string())?;
         Ok(Self { recipe, verdict: Value::Null, needs, is_confined: false })
     }
 
-    /// The current `system.toml`, simulated as it was when the run was saved.
+    /// The current `system.toml`, on the simulated date of the saved run.
     pub(crate) fn system(&self) -> Result<System> {
         let (mut system, recipe) = (config::read(&self.recipe.file)?, &self.recipe);
-        (system.date, system.revision) = (recipe.date.or(system.date), recipe.revision);
-        system.replayed_version = Some(recipe.version);
+        system.date = recipe.date.or(system.date);
         if self.is_confined {
             // A bug report would ask the system's own interpreters for their versions.
             system.versions.get_or_init(|| "Not recorded.\n".into());
         }
         Ok(system)
-    }
-
-    /// Whether it can share this system's setup.
-    pub(crate) fn runs_on(&self, system: &System) -> bool {
-        let Recipe { date, revision, version, .. } = self.recipe;
-        (date.or(system.date), revision) == (system.date, system.revision)
-            && version == system.replayed_version.unwrap_or(Recipe::VERSION)
     }
 
     /// The name of the check that it has failed, if that is known.

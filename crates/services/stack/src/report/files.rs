@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_core::{OperationId, Time};
 use splitbrain_histories::show::visible::wrapped;
+use splitbrain_machine::SavedBy;
 use splitbrain_report::trace_file::{self, About, Timing};
 use splitbrain_report::{Caption, Evidence, StoryLine, picture};
 use splitbrain_search::runs;
@@ -91,7 +92,7 @@ pub fn saved_recipe(system: &System, result: &RunResult) -> Recipe {
     Recipe {
         fired: result.fired.clone(),
         date: system.date,
-        revision: system.revision,
+        saved_by: SavedBy::this_program(),
         arch: (ARCH != Recipe::DEFAULT_ARCH).then(|| ARCH.into()),
         original: result.record.digest.map(|digest| Original {
             digest: format!("{digest:016x}"),

@@ -1,5 +1,7 @@
 //! The result of a regression test.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 /// The field names are part of the JSON output.
@@ -11,6 +13,8 @@ pub(crate) struct Regression {
     pub(crate) finding: Option<String>,
     /// Why it did not pass.
     pub(crate) message: String,
+    /// Such as `an earlier splitbrain`, unless this program saved it.
+    pub(crate) saved_by: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
@@ -28,18 +32,22 @@ impl Regression {
     /// Why it makes the whole test inconclusive, if it does.
     pub(super) fn doubt(&self) -> Option<String> {
         let Self { name, file, message, .. } = self;
-        let problem = match self.status {
-            RegressionStatus::Stale => {
+        let problem = match (self.status, &self.saved_by) {
+            (RegressionStatus::Stale, None) => {
                 format!("stale: {message}. If that is intended, delete {file}")
             }
-            RegressionStatus::Inconclusive => format!("inconclusive: {message}"),
+            (RegressionStatus::Stale, Some(program)) => format!(
+                "stale: {message}. It was saved by {program}, which may have named calls \
+                 differently. Keep a new run, or delete {file}"
+            ),
+            (RegressionStatus::Inconclusive, _) => format!("inconclusive: {message}"),
             _ => return None,
         };
         Some(format!("the regression test {name} is {problem}"))
     }
 }
 
-/// Such as `1 failed (double-charge), 2 passed`.
+/// Such as `1 failed (double-charge), 2 passed; 1 saved by an earlier splitbrain`.
 pub(super) fn overview(tests: &[Regression]) -> Option<String> {
     let labels = [
         (RegressionStatus::Failed, "failed"),
@@ -57,5 +65,14 @@ pub(super) fn overview(tests: &[Regression]) -> Option<String> {
             (count, _) => Some(format!("{count} {label} ({})", names.join(", "))),
         }
     });
-    parts.reduce(|all, it| all + ", " + &it)
+    let mut overview = parts.reduce(|all, it| all + ", " + &it)?;
+
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for program in tests.iter().filter_map(|test| test.saved_by.as_deref()) {
+        *counts.entry(program).or_default() += 1;
+    }
+    for (program, count) in counts {
+        overview += &format!("; {count} saved by {program}");
+    }
+    Some(overview)
 }

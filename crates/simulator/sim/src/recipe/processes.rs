@@ -1,6 +1,7 @@
 //! What a recipe says about nodes that are programs of their own.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
 use splitbrain_core::NodeId;
 
 /// How the programs of a cluster are named and run.
@@ -14,9 +15,10 @@ pub struct Processes {
     /// Whether threads sometimes stand still for a while.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stalls: bool,
-    /// The revision of the simulated machines' behaviour. `None` means the first.
+    /// Which splitbrain simulated the machines. `None` means one that did not record this.
+    #[serde(alias = "revision", deserialize_with = "migrate_saved_by")]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub revision: Option<u32>,
+    pub saved_by: Option<String>,
     /// Whether the programs count the nodes from n0. The last node has this name, so that all
     /// others have the same name for the programs as in the verdict.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -27,6 +29,11 @@ pub struct Processes {
     /// What runs on each node, if the nodes differ. Their links are then TCP.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub machines: Vec<Installed>,
+}
+
+/// Earlier recipes have the number of their machines' revision instead, which names no program.
+fn migrate_saved_by<'de, D: Deserializer<'de>>(input: D) -> Result<Option<String>, D::Error> {
+    Ok(Value::deserialize(input)?.as_str().map(String::from))
 }
 
 /// What is installed on one machine.
@@ -98,6 +105,13 @@ mod tests {
         assert_eq!(names, ["n1", "n2", "n0"]);
         assert_eq!(processes.legend(3).unwrap(), "for the programs, n3 is n0");
         assert_eq!(Processes::default().legend(3), None);
+    }
+
+    #[test]
+    fn a_revision_is_read_as_an_unknown_program() {
+        let saved_by = |json| serde_json::from_str::<Processes>(json).unwrap().saved_by;
+        assert_eq!(saved_by(r#"{"simulated": true, "revision": 3}"#), None);
+        assert_eq!(saved_by(r#"{"saved_by": "0.5.0+1f"}"#).unwrap(), "0.5.0+1f");
     }
 
     #[test]

@@ -25,8 +25,7 @@ use splitbrain_core::DiskLoss;
 use super::mapped::{MappedFiles, whole_pages};
 use super::sparse::{self, CHUNK, WHOLE_FILE};
 use super::undo::{Backup, Change};
-use crate::behavior::Behavior;
-use crate::folders::{self, tree};
+use crate::folders::tree;
 use crate::supervisor::abi::size;
 use crate::supervisor::clock::SECOND;
 use crate::supervisor::tracee::procfs::fd_path;
@@ -45,7 +44,6 @@ pub(crate) struct Disk {
     next_scan: Option<u64>,
     /// Some of the files outside the disk that programs have changed.
     outside_files: BTreeSet<PathBuf>,
-    keeps_files_sparse: bool,
     /// [`BACKUPS`], which is outside the root of a container.
     backups: Option<File>,
     initial_files: Option<PathBuf>,
@@ -84,11 +82,10 @@ struct PendingSync {
 }
 
 impl Disk {
-    pub(crate) fn new(initial_files: Option<PathBuf>, behavior: Behavior) -> Result<Self> {
+    pub(crate) fn new(initial_files: Option<PathBuf>) -> Result<Self> {
         fs::create_dir(BACKUPS)?;
-        let Behavior { keeps_files_sparse, .. } = behavior;
         let backups = Some(File::open(BACKUPS)?);
-        let disk = Self { initial_files, keeps_files_sparse, backups, ..Self::default() };
+        let disk = Self { initial_files, backups, ..Self::default() };
         disk.populate()?;
         Ok(disk)
     }
@@ -114,7 +111,7 @@ impl Disk {
         self.open_files.insert(inode, Rc::downgrade(&file));
         let old_size = file.metadata()?.len();
         let (replaced, mut old_data) = (old_size.saturating_sub(offset).min(length), Vec::new());
-        if self.keeps_files_sparse && replaced > CHUNK {
+        if replaced > CHUNK {
             sparse::read(&file, &range, |offset, bytes| {
                 old_data.push((offset, bytes.to_vec()));
                 Ok(())
@@ -296,8 +293,7 @@ impl Disk {
 
     fn populate(&self) -> Result<()> {
         let Some(source) = &self.initial_files else { return Ok(fs::create_dir(DISK)?) };
-        let copy = if self.keeps_files_sparse { sparse::copy } else { folders::copy };
-        copy(source, Path::new(DISK))
+        sparse::copy(source, Path::new(DISK))
             .with_context(|| format!("failed to copy {}", source.display()))
     }
 }

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::MetadataExt;
 
-use rustix::fs::{FileType, major};
+use rustix::fs::FileType;
 
-use crate::behavior::Behavior;
 use crate::supervisor::abi::{Stat, Timespec};
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::Descriptor;
@@ -19,7 +18,6 @@ const PROC: usize = 1;
 const BLOCK_BYTES: u16 = 4096;
 
 pub(crate) struct Metadata {
-    behavior: Behavior,
     /// The devices of the file systems that this machine has mounted.
     mounts: Vec<u64>,
     overlays: BTreeSet<u64>,
@@ -59,11 +57,11 @@ struct Times {
 }
 
 impl Metadata {
-    pub(crate) fn new(behavior: Behavior) -> io::Result<Self> {
+    pub(crate) fn new() -> io::Result<Self> {
         let mounts = [TMP, "/proc", SHARED_MEMORY].map(|path| Ok(std::fs::metadata(path)?.dev()));
         let mounts = mounts.into_iter().collect::<io::Result<_>>()?;
         let (overlays, devices, inodes, times) = Default::default();
-        Ok(Self { behavior, mounts, overlays, devices, inodes, times, initial_time: None })
+        Ok(Self { mounts, overlays, devices, inodes, times, initial_time: None })
     }
 
     pub(crate) fn add_overlays(&mut self, devices: impl Iterator<Item = u64>) {
@@ -108,25 +106,18 @@ impl Metadata {
     pub(crate) fn rewrite(&mut self, stat: &mut Stat, clock: Clock) {
         let file @ FileId { device, .. } = FileId { device: stat.st_dev, inode: stat.st_ino };
         let kind = FileType::from_raw_mode(stat.st_mode);
-        let is_volatile =
-            self.is_proc(device) || self.is_overlay(device) || kind.is_socket() || kind.is_fifo();
-        let is_link = kind.is_symlink() && self.behavior.hides_host;
-        let initial =
-            match self.is_private(device) || is_volatile || kind.is_char_device() || is_link {
-                true => Timespec::from_nanos(self.initial_time(clock)),
-                false => stat.st_mtime,
-            };
+        let is_special = kind.is_socket() || kind.is_fifo() || kind.is_char_device();
+        let has_own_time = !is_special && !kind.is_symlink() && !self.is_private(device);
+        let initial = match has_own_time {
+            true => stat.st_mtime,
+            false => Timespec::from_nanos(self.initial_time(clock)),
+        };
         let Times { accessed, modified, changed } =
             self.times.get(&file).copied().unwrap_or_default();
-        let times = match self.behavior.tracks_file_times {
-            false => [changed.filter(|_| self.is_disk(device)); 3],
-            true => [accessed, modified, changed],
-        };
+        let times = [accessed, modified, changed];
         [stat.st_atime, stat.st_mtime, stat.st_ctime] = times.map(|time| time.unwrap_or(initial));
-        if self.behavior.hides_host || is_volatile && !self.is_disk(device) {
-            stat.st_ino = self.stable_inode(file);
-        }
-        if self.behavior.hides_host && !self.is_proc(device) {
+        stat.st_ino = self.stable_inode(file);
+        if !self.is_proc(device) {
             self.hide_file_system(stat, kind);
         }
         stat.st_dev = self.stable_device(device);
@@ -153,22 +144,16 @@ impl Metadata {
     }
 
     fn initial_time(&mut self, clock: Clock) -> u64 {
-        match self.behavior.pins_initial_file_time {
-            false => clock.realtime_at_start(),
-            true => *self.initial_time.get_or_insert(clock.realtime_at_start()),
-        }
+        *self.initial_time.get_or_insert(clock.realtime_at_start())
     }
 
     fn stable_device(&mut self, device: u64) -> u64 {
-        // The files of an overlay report one more anonymous device for each of its layers.
-        let may_be_layer = major(device) == 0;
         let index = match self.mounts.iter().position(|mount| *mount == device) {
             Some(index) => index as u64,
-            None if may_be_layer || self.behavior.hides_host => {
+            None => {
                 let next = (self.mounts.len() + self.devices.len()) as u64;
                 *self.devices.entry(device).or_insert(next)
             }
-            None => return device,
         };
         u64::from(u32::MAX) - index
     }

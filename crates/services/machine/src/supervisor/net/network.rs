@@ -18,7 +18,6 @@ use super::socket::{Socket, SocketId, SocketState};
 use super::table::SocketTable;
 use super::tcp::{Connection, Failure, State};
 use super::unix;
-use crate::behavior::Behavior;
 use crate::hooks::ConnectionKey;
 use crate::supervisor::abi::int;
 use crate::supervisor::clock::Clock;
@@ -31,7 +30,6 @@ const READ_EVENTS: EventFlags = EventFlags::ET.union(EventFlags::IN).union(Event
 
 pub(crate) struct Network {
     machine: u16,
-    behavior: Behavior,
     now: u64,
     /// The number of machines that this one can connect to.
     reachable: usize,
@@ -77,7 +75,6 @@ impl Network {
         net::listen(&hub, BACKLOG)?;
         Ok(Self {
             machine: setup.me,
-            behavior: Behavior::of(setup.revision),
             now: 0,
             reachable: if setup.is_server { setup.names.len() } else { 0 },
             forwards: setup.forwards.iter().copied().collect(),
@@ -139,9 +136,7 @@ impl Network {
         let id = SocketId(name.strip_prefix("end ")?.parse().ok()?);
         let peer = self.sockets.get(id)?.peer;
         self.sockets.set_inode(id, file.stat.st_ino);
-        if self.behavior.inherits_socket_options {
-            self.inherit_options(id, listener);
-        }
+        self.inherit_options(id, listener);
         let family = self.sockets[listener].family.with_peer(self.sockets[id].family);
         self.socket(id).family = family;
         peer.map(|peer| family.join(peer))
@@ -154,10 +149,9 @@ impl Network {
 
     /// Must be called after a socket's options change.
     pub(crate) fn apply_options(&mut self, id: SocketId) {
-        if let Some(endpoint) = self.endpoints.get_mut(&id).filter(|_| self.behavior.has_tcp_timers)
-        {
+        if let Some(endpoint) = self.endpoints.get_mut(&id) {
             let mut timeouts = self.sockets[id].timeouts();
-            if !self.behavior.tracks_tcp_acks || endpoint.route.peer == self.machine {
+            if endpoint.route.peer == self.machine {
                 timeouts.retransmission = None;
             }
             endpoint.tcp.at(self.now).set_timeouts(timeouts);
@@ -215,8 +209,7 @@ impl Network {
         if !self.is_local(*address.ip()) {
             return Err(Errno::ADDRNOTAVAIL);
         }
-        let is_shared =
-            self.behavior.shares_ports && self.socket(id).is_enabled(libc::SO_REUSEPORT);
+        let is_shared = self.socket(id).is_enabled(libc::SO_REUSEPORT);
         let reserved = self.socket(id).reserved_address(address);
         let port = self.ports.bind(fd, reserved, is_shared.then_some(id))?.port();
         self.socket(id).local = SocketAddrV4::new(*address.ip(), port);
@@ -268,7 +261,7 @@ impl Network {
     pub(crate) fn acknowledge(&mut self, ack: &Ack) {
         let Ack { receiver, number, is_from_client, port, length } = *ack;
         let route = Route { peer: receiver, number, is_client: is_from_client, server_port: port };
-        if let Some(&id) = self.by_route.get(&route).filter(|_| self.behavior.tracks_tcp_acks) {
+        if let Some(&id) = self.by_route.get(&route) {
             self.endpoints.entry(id).and_modify(|endpoint| endpoint.tcp.on_ack(length));
             self.settle(id);
         }
@@ -438,10 +431,9 @@ impl Network {
     fn next_client_port(&mut self) -> u16 {
         loop {
             let port = self.ports.next_ephemeral();
-            let may_be_taken = self.behavior.skips_ports_in_use && self.ports.has_wrapped;
             let has_port = |id: &SocketId| self.sockets[*id].local.port() == port;
             // There are more ports than descriptors, so one is always free.
-            if !may_be_taken || !self.endpoints.keys().any(has_port) {
+            if !self.ports.has_wrapped || !self.endpoints.keys().any(has_port) {
                 return port;
             }
         }

@@ -84,9 +84,7 @@ pub(super) fn count_busy_polls(kernel: &mut Kernel, call: &Call, only_polls: boo
 
 /// Records a connection that failed without leaving the machine, and delays a tight retry loop.
 pub(super) fn pace_failure(kernel: &mut Kernel, call: &Call) {
-    if let Some(thread) =
-        kernel.threads.all.get_mut(&call.tid).filter(|_| kernel.behavior.paces_failed_connections)
-    {
+    if let Some(thread) = kernel.threads.all.get_mut(&call.tid) {
         thread.delay = kernel.pacing.on_failure(kernel.clock.now);
     }
 }

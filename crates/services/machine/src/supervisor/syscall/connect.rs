@@ -26,7 +26,7 @@ pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
     }
     match ipv4_address(call, call.args[1])? {
         // Let the program send its query, so that the warning can name the host.
-        Some(to) if to.port() == dns::PORT && kernel.behavior.accepts_dns_queries => {
+        Some(to) if to.port() == dns::PORT => {
             kernel.services.set(&file, Service::Dns);
             return Ok(Outcome::SUCCESS);
         }
@@ -41,10 +41,7 @@ pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 fn connect_tcp(kernel: &mut Kernel, call: &mut Call, id: SocketId, file: &Descriptor) -> Result {
     let socket = kernel.network.socket(id);
-    if socket.state == SocketState::ConnectFailed
-        && socket.error.is_none()
-        && kernel.behavior.reuses_failed_sockets
-    {
+    if socket.state == SocketState::ConnectFailed && socket.error.is_none() {
         replace_socket(kernel, call, id, file)?;
         return connect(kernel, call);
     }
@@ -53,9 +50,7 @@ fn connect_tcp(kernel: &mut Kernel, call: &mut Call, id: SocketId, file: &Descri
         start_handshake(kernel, call, id, file)?;
     }
     let (is_blocking, is_interrupted) = (file.is_blocking()?, is_interrupted(kernel, call)?);
-    let timed_out = kernel.behavior.times_out_connect
-        && is_blocking
-        && has_socket_timed_out(kernel, call, file, Timeout::Send)?;
+    let timed_out = is_blocking && has_socket_timed_out(kernel, call, file, Timeout::Send)?;
     let socket = kernel.network.socket(id);
     let errno = match socket.state {
         _ if is_new && !is_blocking => Errno::INPROGRESS,

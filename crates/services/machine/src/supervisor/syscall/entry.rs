@@ -4,7 +4,6 @@ use rustix::io::Errno;
 use syscalls::Sysno;
 
 use super::handler::Handler;
-use crate::behavior::Behavior;
 
 pub(crate) struct Syscall {
     pub(super) numbers: &'static [Sysno],
@@ -14,8 +13,8 @@ pub(crate) struct Syscall {
     pub(super) action: Action,
     /// Limits the action to some arguments. With others, the call runs natively.
     pub(super) condition: Option<Condition>,
-    /// Whether a machine applies the action. If not, the call runs natively.
-    pub(super) is_enabled: fn(Behavior) -> bool,
+    /// Whether the call runs natively outside a container.
+    pub(super) is_only_for_containers: bool,
     /// Whether it exchanges data or hands over to another thread, so that a stall could matter.
     pub(crate) may_stall: bool,
     /// Whether the thread learns the time from it, or has slept in it.
@@ -56,7 +55,7 @@ pub(super) const fn row(
         format,
         action,
         condition: None,
-        is_enabled: |_| true,
+        is_only_for_containers: false,
         may_stall: false,
         reveals_time: false,
         only_polls: false,
@@ -80,24 +79,8 @@ impl Syscall {
         Self { condition: Some(condition), ..self }
     }
 
-    pub(super) const fn for_interfaces(self) -> Self {
-        Self { is_enabled: |behavior| behavior.has_network_interfaces, ..self }
-    }
-
-    pub(super) const fn for_file_times(self) -> Self {
-        Self { is_enabled: |behavior| behavior.tracks_file_times, ..self }
-    }
-
-    pub(super) const fn for_mapped_writes(self) -> Self {
-        Self { is_enabled: |behavior| behavior.loses_mapped_writes, ..self }
-    }
-
-    pub(super) const fn for_hidden_host(self) -> Self {
-        Self { is_enabled: |behavior| behavior.hides_host, ..self }
-    }
-
     pub(super) const fn in_containers(self) -> Self {
-        Self { is_enabled: |behavior| behavior.pretends_users, ..self }
+        Self { is_only_for_containers: true, ..self }
     }
 
     pub(super) const fn may_stall(self) -> Self {

@@ -57,8 +57,7 @@ fn create_or_resize(kernel: &mut Kernel, call: &Call, path: PathArg, size: Optio
     {
         paths::note_outside_disk(kernel, &path);
         // An overlay may have given the file a new inode.
-        if kernel.behavior.tracks_file_times
-            && size.is_some()
+        if size.is_some()
             && let Ok(file) = fs::metadata(&path)
         {
             kernel.metadata.touch((&file).into(), Touch::Modified, kernel.clock);
@@ -177,9 +176,6 @@ pub(super) fn msync(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [address, length, flags, ..] = call.args;
     if int(flags) & libc::MS_SYNC == 0 {
         return Ok(Outcome::Continue);
-    }
-    if !kernel.behavior.syncs_only_mapped_files {
-        return start_sync(kernel, call, Scope::Disk);
     }
     // Without MS_SYNC, the kernel only validates the arguments.
     let args = [address, length, register(int(flags) & !libc::MS_SYNC), 0, 0, 0];

@@ -11,17 +11,17 @@ use seccompiler::{
 
 use super::entry::{Action, Condition};
 use super::{host_writes, table};
-use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::SECCOMP_ARCH;
 use crate::supervisor::fs::Trust;
 use crate::supervisor::tracee::FileWatcher;
 
 /// Applies the filter to this process and its descendants.
-pub(crate) fn install_filter(behavior: Behavior) -> Result<()> {
+pub(crate) fn install_filter(is_container: bool) -> Result<()> {
     let mut allowed = BTreeMap::new();
     for (number, row) in table::all() {
-        if matches!(row.action, Action::Native) || !(row.is_enabled)(behavior) {
+        let is_skipped = row.is_only_for_containers && !is_container;
+        if matches!(row.action, Action::Native) || is_skipped {
             allowed.insert(number.id().into(), Vec::new());
         } else if matches!(number.name(), "open" | "openat") && Trust::is_installed() {
             // Even a read-only call is intercepted, because it may open a CA bundle.

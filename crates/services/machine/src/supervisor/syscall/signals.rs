@@ -22,7 +22,6 @@ pub(super) enum Addressing {
 pub(super) fn send(kernel: &mut Kernel, call: &Call, addressing: Addressing) -> Result {
     let (mut args, signal) = (call.args, if addressing == Addressing::Thread { 2 } else { 1 });
     let change = match int(args[signal]) {
-        _ if !kernel.behavior.has_job_control => None,
         libc::SIGCONT => Some(JobChange::Continued),
         libc::SIGSTOP => {
             // The real SIGSTOP belongs to the watchdog. Signal 0 only validates the target.
@@ -33,10 +32,7 @@ pub(super) fn send(kernel: &mut Kernel, call: &Call, addressing: Addressing) -> 
     };
     let result = kernel.threads.execute_instead(call, call.number, args)?;
     let has_one_target = addressing != Addressing::PidFd && int(args[0]) > 0;
-    if kernel.behavior.checks_only_signal_target
-        && has_one_target
-        && int(args[signal]) != libc::SIGKILL
-    {
+    if has_one_target && int(args[signal]) != libc::SIGKILL {
         kernel.threads.after_signal_to(int(args[0]));
     } else {
         kernel.threads.after_signal()?;

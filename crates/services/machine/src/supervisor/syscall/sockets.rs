@@ -24,7 +24,7 @@ pub(super) fn socket(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [family, kind, protocol, ..] = call.args;
     let ip_family = match int(family) {
         libc::AF_INET => Some(Family::Ipv4),
-        libc::AF_INET6 if kernel.behavior.has_ipv6_sockets => Some(Family::Ipv6),
+        libc::AF_INET6 => Some(Family::Ipv6),
         _ => None,
     };
     let is_udp = matches!(int(protocol), 0 | libc::IPPROTO_UDP);
@@ -33,7 +33,7 @@ pub(super) fn socket(kernel: &mut Kernel, call: &mut Call) -> Result {
             let file = create_unix_socket(kernel, call, int(kind))?;
             kernel.network.register(&file, family);
         }
-        (Some(family), libc::SOCK_DGRAM) if is_udp && kernel.behavior.has_name_server => {
+        (Some(family), libc::SOCK_DGRAM) if is_udp => {
             let file = create_unix_socket(kernel, call, int(kind))?;
             kernel.services.add_udp(&file, family)?;
         }
@@ -47,10 +47,7 @@ fn other_socket(kernel: &mut Kernel, call: &Call) -> Result {
     let denied = match (int(family), int(kind) & SOCK_TYPE_MASK) {
         // The real network namespace is empty, so a datagram reaches nothing.
         (libc::AF_UNIX, _) | (libc::AF_INET, libc::SOCK_DGRAM) => return Ok(Outcome::Continue),
-        (libc::AF_INET6, _) if !kernel.behavior.has_ipv6_sockets => "an IPv6 socket".into(),
-        (libc::AF_NETLINK, _)
-            if int(protocol) == libc::NETLINK_ROUTE && kernel.behavior.has_network_interfaces =>
-        {
+        (libc::AF_NETLINK, _) if int(protocol) == libc::NETLINK_ROUTE => {
             let flags = int(kind) & !SOCK_TYPE_MASK;
             let file = create_unix_socket(kernel, call, libc::SOCK_DGRAM | flags)?;
             kernel.services.add_netlink(&file)?;
@@ -157,7 +154,7 @@ pub(super) fn setsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
     }
     let length = usize::try_from(int(length)).map_err(|_| Errno::INVAL)?;
     let value = call.memory.bytes(value, length.min(OPTION_SIZE_MAX))?;
-    if let Some((_, valid)) = timer_option(option).filter(|_| kernel.behavior.has_tcp_timers)
+    if let Some((_, valid)) = timer_option(option)
         && !value.get(..i32::SIZE).is_some_and(|value| valid.contains(&i32::decode(value)))
     {
         return Err(Errno::INVAL.into());
@@ -198,9 +195,7 @@ pub(super) fn getsockopt(kernel: &mut Kernel, call: &mut Call) -> Result {
                 .deny("the socket option TCP_INFO", Errno::NOPROTOOPT)
                 .into());
         }
-        _ => timer_option(option)
-            .filter(|_| kernel.behavior.has_tcp_timers)
-            .map_or(0, |(default, _)| default),
+        _ => timer_option(option).map_or(0, |(default, _)| default),
     };
     return_bytes(call, buffer, length, &value.to_bytes())
 }

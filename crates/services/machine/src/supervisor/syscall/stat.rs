@@ -19,11 +19,7 @@ use crate::supervisor::tracee::{Call, IfMapped};
 
 pub(super) fn fstat(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, buffer, ..] = call.args;
-    let file = if kernel.behavior.stats_in_supervisor {
-        kernel.threads.duplicate(call.pid, int(fd))?
-    } else {
-        None
-    };
+    let file = kernel.threads.duplicate(call.pid, int(fd))?;
     respond(kernel, call, file, buffer)
 }
 
@@ -45,9 +41,6 @@ pub(super) fn lstat(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 /// Returns `None` if the thread must find the file itself.
 fn look_up(kernel: &mut Kernel, call: &Call, path: u64, flags: i32) -> Result<Option<OwnedFd>> {
-    if !kernel.behavior.stats_in_supervisor {
-        return Ok(None);
-    }
     let Some(path) = call.memory.path(path).if_mapped()? else { return Ok(None) };
     if let Some(bytecode) = &mut kernel.bytecode {
         bytecode.on_stat(&path, &kernel.roots);
@@ -105,15 +98,13 @@ fn rewrite(kernel: &mut Kernel, call: &Call, stat: &mut Stat) {
     if let Some(credentials) = users::credentials(kernel, call.tid) {
         stat.st_uid = credentials.user.effective;
         stat.st_gid = credentials.group.effective;
-    } else if kernel.behavior.hides_host {
+    } else {
         // Otherwise, the system's files would only belong to the program if the user is root.
         stat.st_uid = UID;
         stat.st_gid = UID;
     }
     // A file that was just changed must not seem to be from the future.
-    if kernel.behavior.tracks_file_times
-        && stat.st_ctime.nanos().abs_diff(kernel.clock.realtime()) < TICK
-    {
+    if stat.st_ctime.nanos().abs_diff(kernel.clock.realtime()) < TICK {
         kernel.threads.all.entry(call.tid).and_modify(|thread| thread.has_seen_time = true);
     }
 }

@@ -95,9 +95,7 @@ fn is_random_device(file: &Descriptor) -> bool {
 }
 
 fn proc_file(kernel: &mut Kernel, call: &Call, path: &str) -> Option<String> {
-    if kernel.behavior.hides_host
-        && let Some(contents) = host::proc_file(path)
-    {
+    if let Some(contents) = host::proc_file(path) {
         return Some(contents);
     }
     let (clock, kb) = (kernel.clock, MEMORY >> 10);
@@ -125,7 +123,7 @@ fn proc_file(kernel: &mut Kernel, call: &Call, path: &str) -> Option<String> {
             let state = if owner.is_some_and(|thread| thread.is_stopped) { 'T' } else { 'R' };
             format!("{} (program) {state}{}\n", call.pid, " 1000".repeat(49))
         }
-        "dev" if kernel.behavior.has_network_interfaces => {
+        "dev" => {
             let counters = Interface::all(kernel.network.address())
                 .map(|interface| format!("{:>6}:{}\n", interface.name, " 0".repeat(16)));
             real_lines(|line| line.contains('|'))? + &counters.concat()

@@ -1,8 +1,8 @@
 //! What a machine does with each system call. A call that is not listed ends the run with a
 //! finding.
 //!
-//! Every intercepted call advances the clock and the scheduler's random numbers.
-//! Intercepting one that was native therefore needs a new revision.
+//! Every intercepted call advances the clock and the scheduler's random numbers, so intercepting
+//! one that was native changes every run.
 
 use std::sync::LazyLock;
 
@@ -41,9 +41,7 @@ const DESCRIPTORS: &[Syscall] = &[
     native(sys![eventfd2, inotify_rm_watch, pidfd_open], "dx"),
     native(sys![epoll_ctl], "dddx"),
     native(sys![inotify_add_watch], "dpx"),
-    handle(sys![ioctl], "dxx", interfaces::ioctl)
-        .when(IsOneOf(1, interfaces::REQUESTS))
-        .for_interfaces(),
+    handle(sys![ioctl], "dxx", interfaces::ioctl).when(IsOneOf(1, interfaces::REQUESTS)),
     native(sys![lseek], "dld"),
     native(sys![memfd_create, pipe2], "xx"),
     native(sys![pread64, preadv], "dxll"),
@@ -86,19 +84,17 @@ const FILES: &[Syscall] = &[
     native(sys![faccessat, faccessat2], "dpo"),
     native(sys![fadvise64, readahead], "dll"),
     native(sys![getcwd], "xl"),
-    handle(sys![getdents64], "dxl", host::getdents64).for_hidden_host(),
-    handle(sys![statfs], "p", host::statfs).for_hidden_host(),
-    handle(sys![fstatfs], "d", host::statfs).for_hidden_host(),
+    handle(sys![getdents64], "dxl", host::getdents64),
+    handle(sys![statfs], "p", host::statfs),
+    handle(sys![fstatfs], "d", host::statfs),
     native(sys![readlinkat], "dpxl"),
     native(sys![umask], "o"),
-    handle(sys![utimensat], "dpxx", attributes::utimensat).for_file_times(),
-    handle(sys![fchmod], "do", |k, c| attributes::change(k, c, Fd)).for_file_times(),
-    handle(sys![fchown], "ddd", |k, c| attributes::chown(k, c, Fd)).for_file_times(),
-    handle(sys![fchmodat], "dpo", |k, c| attributes::change(k, c, Relative(0))).for_file_times(),
-    handle(sys![fchmodat2], "dpox", |k, c| attributes::change(k, c, Relative(c.args[3])))
-        .for_file_times(),
-    handle(sys![fchownat], "dpddx", |k, c| attributes::chown(k, c, Relative(c.args[4])))
-        .for_file_times(),
+    handle(sys![utimensat], "dpxx", attributes::utimensat),
+    handle(sys![fchmod], "do", |k, c| attributes::change(k, c, Fd)),
+    handle(sys![fchown], "ddd", |k, c| attributes::chown(k, c, Fd)),
+    handle(sys![fchmodat], "dpo", |k, c| attributes::change(k, c, Relative(0))),
+    handle(sys![fchmodat2], "dpox", |k, c| attributes::change(k, c, Relative(c.args[3]))),
+    handle(sys![fchownat], "dpddx", |k, c| attributes::chown(k, c, Relative(c.args[4]))),
     handle(sys![openat], "dpx", |k, c| files::open(k, c, At(1)))
         .when(HasAnyFlag(2, O_CREAT | O_TRUNC)),
     handle(sys![mkdirat, mknodat], "dpo", |k, c| files::create(k, c, At(1))),
@@ -124,10 +120,8 @@ const MEMORY: &[Syscall] = &[
     native(sys![mlock, mlock2, munlock, munmap], "xl"),
     native(sys![madvise, mbind, mincore, mremap, shmget], "xlx"),
     native(sys![get_mempolicy, set_mempolicy, shmat, shmctl], "xxx"),
-    row(sys![mmap], "xlxxdl", Watch).when(HasAnyFlag(3, MAP_SHARED)).for_mapped_writes(),
-    row(sys![mprotect, pkey_mprotect], "xlx", Watch)
-        .when(HasAnyFlag(2, PROT_WRITE))
-        .for_mapped_writes(),
+    row(sys![mmap], "xlxxdl", Watch).when(HasAnyFlag(3, MAP_SHARED)),
+    row(sys![mprotect, pkey_mprotect], "xlx", Watch).when(HasAnyFlag(2, PROT_WRITE)),
     native(sys![process_vm_readv, process_vm_writev], "dxlxl"),
 ];
 
@@ -138,15 +132,12 @@ const PROCESSES: &[Syscall] = &[
     native(sys![getpriority, ioprio_get, setpgid], "dd"),
     native(sys![get_robust_list, prctl, sched_getattr, sched_getparam], "dx"),
     handle(sys![getrlimit], "dx", |_, c| host::limit(c, c.args[0], c.args[1]))
-        .when(IsOneOf(0, host::LIMITS))
-        .for_hidden_host(),
+        .when(IsOneOf(0, host::LIMITS)),
     handle(sys![setrlimit], "dx", |_, c| host::limit(c, c.args[0], 0))
-        .when(IsOneOf(0, host::LIMITS))
-        .for_hidden_host(),
+        .when(IsOneOf(0, host::LIMITS)),
     handle(sys![prlimit64], "ddxx", |_, c| host::limit(c, c.args[1], c.args[3]))
-        .when(IsOneOf(1, host::LIMITS))
-        .for_hidden_host(),
-    handle(sys![uname], "x", host::uname).for_hidden_host(),
+        .when(IsOneOf(1, host::LIMITS)),
+    handle(sys![uname], "x", host::uname),
     native(sys![set_tid_address], "x"),
     native(sys![capget, capset, clone, clone3, set_robust_list], "xx"),
     native(sys![execve], "pxx"),
@@ -239,14 +230,12 @@ const LEGACY: &[Syscall] = &[
     native(legacy![getdents, signalfd], "dxl"),
     native(legacy![readlink], "pxl"),
     native(legacy![access], "po"),
-    handle(legacy![chmod], "po", |k, c| attributes::change(k, c, Path)).for_file_times(),
-    handle(legacy![chown], "pdd", |k, c| attributes::chown(k, c, Path)).for_file_times(),
-    handle(legacy![lchown], "pdd", |k, c| attributes::chown(k, c, Link)).for_file_times(),
-    handle(legacy![utime], "px", attributes::utime).for_file_times(),
-    handle(legacy![utimes], "px", |k, c| attributes::utimes(k, c, Path, c.args[1]))
-        .for_file_times(),
-    handle(legacy![futimesat], "dpx", |k, c| attributes::utimes(k, c, Relative(0), c.args[2]))
-        .for_file_times(),
+    handle(legacy![chmod], "po", |k, c| attributes::change(k, c, Path)),
+    handle(legacy![chown], "pdd", |k, c| attributes::chown(k, c, Path)),
+    handle(legacy![lchown], "pdd", |k, c| attributes::chown(k, c, Link)),
+    handle(legacy![utime], "px", attributes::utime),
+    handle(legacy![utimes], "px", |k, c| attributes::utimes(k, c, Path, c.args[1])),
+    handle(legacy![futimesat], "dpx", |k, c| attributes::utimes(k, c, Relative(0), c.args[2])),
     handle(legacy![open], "px", |k, c| files::open(k, c, Cwd(0)))
         .when(HasAnyFlag(1, O_CREAT | O_TRUNC)),
     handle(legacy![creat], "po", files::creat),

@@ -84,8 +84,7 @@ pub(super) fn clock_nanosleep(kernel: &mut Kernel, call: &mut Call) -> Result {
 }
 
 fn sleep(kernel: &mut Kernel, call: &mut Call, duration: Option<u64>, remainder: u64) -> Result {
-    let is_brief =
-        |duration: &u64| kernel.behavior.lengthens_brief_sleeps && BRIEF_SLEEPS.contains(duration);
+    let is_brief = |duration: &u64| BRIEF_SLEEPS.contains(duration);
     let to_slow_tick = SLOW_TICK - kernel.clock.now % SLOW_TICK;
     let duration = duration.map(|it| if is_brief(&it) { it.max(to_slow_tick) } else { it });
     // Even a zero-length sleep lets other threads run.

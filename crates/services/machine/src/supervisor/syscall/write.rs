@@ -165,9 +165,6 @@ fn send_to_service(
 pub(super) fn sendfile(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [output, input, offset, count, ..] = call.args;
     let (output, input) = (descriptor(kernel, call, output)?, descriptor(kernel, call, input)?);
-    if !kernel.behavior.allows_blocking_sendfile && (!is_stream(&output) || output.is_blocking()?) {
-        return Err(kernel.effects.deny("a blocking sendfile", Errno::INVAL).into());
-    }
     if !input.kind().is_file() || kernel.metadata.is_proc(input.stat.st_dev) {
         return Err(kernel.effects.deny("sendfile from a special file", Errno::INVAL).into());
     }
@@ -313,6 +310,5 @@ impl Source {
 
 /// GNU grep only falls back to `read` after `EINVAL`, which means that a file cannot be spliced.
 pub(super) fn splice(kernel: &mut Kernel, _: &mut Call) -> Result {
-    let errno = if kernel.behavior.lets_splice_fall_back { Errno::INVAL } else { Errno::NOSYS };
-    Err(kernel.effects.deny("the system call splice", errno).into())
+    Err(kernel.effects.deny("the system call splice", Errno::INVAL).into())
 }

@@ -27,7 +27,6 @@ use super::ptrace::{self, ALL_PROCESSES, Event, PidFd};
 use super::thread::{Call, Credentials, State, Thread};
 use super::watchdog::{INTERRUPT, Watchdog};
 use super::{Tid, procfs, vdso};
-use crate::behavior::Behavior;
 use crate::supervisor::abi::register;
 use crate::supervisor::arch::{EXEC_RESETS_COUNTER_TRAP, INSTRUCTION_MAX, Registers};
 use crate::wire::MachineEvent;
@@ -44,7 +43,6 @@ pub(crate) struct Threads {
     pub(crate) main_process: Tid,
     /// A process that the supervisor has started besides the program, and whether it succeeded.
     pub(crate) helper: Option<(Tid, Option<bool>)>,
-    has_real_time_signals: bool,
     processes: BTreeMap<Tid, PidFd>,
     /// New threads whose first stop has arrived, but which are not registered yet.
     unregistered: BTreeSet<Tid>,
@@ -58,8 +56,6 @@ pub(crate) enum Stop {
     Syscall,
     /// It will receive this signal when it resumes.
     Signal(i32),
-    /// It was about to receive this real-time signal, which older revisions drop.
-    DroppedSignal(i32),
     /// It spins, perhaps waiting for a thread that has not had its turn.
     SpinLoop,
     Other,
@@ -72,11 +68,7 @@ pub(crate) trait Observer {
 }
 
 impl Threads {
-    pub(crate) fn new(
-        file_watcher: Option<FileWatcher>,
-        native: Option<Native>,
-        behavior: Behavior,
-    ) -> Self {
+    pub(crate) fn new(file_watcher: Option<FileWatcher>, native: Option<Native>) -> Self {
         Self {
             all: BTreeMap::new(),
             termination: None,
@@ -84,7 +76,6 @@ impl Threads {
             native,
             main_process: 0,
             helper: None,
-            has_real_time_signals: behavior.has_real_time_signals,
             processes: BTreeMap::new(),
             unregistered: BTreeSet::new(),
             steps: 0,
@@ -367,9 +358,6 @@ impl Threads {
     }
 
     fn on_signal(&mut self, tid: Tid, number: i32) -> Stop {
-        if !self.has_real_time_signals && Signal::try_from(number).is_err() {
-            return Stop::DroppedSignal(number);
-        }
         self.all.entry(tid).and_modify(|thread| thread.signal = Some(number));
         Stop::Signal(number)
     }

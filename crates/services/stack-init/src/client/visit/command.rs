@@ -319,7 +319,7 @@ impl<'a> Bench<'a> {
             list: &list,
             recorded: &visit.exchanges,
             values,
-            cookies: CookieJar::new(self.runner.system.behavior().http_style),
+            cookies: CookieJar::default(),
         };
         let _heartbeat = Heartbeat::start("replaying the list");
         let replay = self.runner.interact(0, |live| replayer.run(live))?;

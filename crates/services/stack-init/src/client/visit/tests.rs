@@ -220,11 +220,9 @@ fn a_json_upload_is_sent_with_its_credentials_but_saved_without() {
     assert!(draft.uploads.is_empty() && !text.contains("hunter"), "{text}");
     let builtin = config::parse(&text).unwrap().programs.into_iter().find_map(|it| it.builtin);
     let Some(config::Builtin::Client(list)) = builtin else { panic!("{text}") };
-    let (_, body) = list.requests[1].content.render(
-        &[],
-        config::System::default().behavior().http_style,
-        &|name| name.strip_prefix("env.").map_or("8", |it| &draft.credentials[it]).into(),
-    );
+    let (_, body) = list.requests[1].content.render(&[], &|name| {
+        name.strip_prefix("env.").map_or("8", |it| &draft.credentials[it]).into()
+    });
     let body = String::from_utf8(body).unwrap();
     assert!(body.contains(&json.replace('7', "8")) && body.contains("filename=\"blob\""), "{body}");
 }

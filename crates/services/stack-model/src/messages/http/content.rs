@@ -7,24 +7,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::Value;
-use splitbrain_core::SharedSort;
 
+use super::form;
 use super::json_text::{JsonStep, JsonText, json_children, json_scalar, map_json_scalars};
 use super::multipart::{self, Part};
 use super::template::{Lookup, expand, placeholders, unquoted};
-use super::{form, sorted_body};
 
 const BINARY: &str = "application/octet-stream";
 const JSON: &str = "application/json";
 const FORM: &str = "application/x-www-form-urlencoded";
-/// How bodies and cookies are sent.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Style {
-    /// Bodies keep their order and spelling, and cookies their paths and expiry.
-    Browser,
-    /// Fields and cookies are sorted by name, as in older recipes.
-    Sorted,
-}
 
 #[derive(Clone, Default, Debug)]
 pub struct Content {
@@ -97,13 +88,8 @@ impl Content {
     }
 
     /// Returns the message's header lines and its body. The declared headers replace `defaults`.
-    pub fn render(
-        &self,
-        defaults: &[(&str, &str)],
-        style: Style,
-        lookup: Lookup<'_>,
-    ) -> (String, Vec<u8>) {
-        let (content_type, body) = self.render_body(style == Style::Sorted, lookup);
+    pub fn render(&self, defaults: &[(&str, &str)], lookup: Lookup<'_>) -> (String, Vec<u8>) {
+        let (content_type, body) = self.render_body(lookup);
         let defaults = defaults.iter().copied().chain([("Content-Type", &*content_type)]);
         let mut headers = Vec::from_iter(defaults.map(|(name, value)| (name, value.to_owned())));
         for (name, value) in &self.headers {
@@ -115,11 +101,9 @@ impl Content {
         (headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect(), body)
     }
 
-    fn render_body(&self, is_sorted: bool, lookup: Lookup<'_>) -> (String, Vec<u8>) {
+    fn render_body(&self, lookup: Lookup<'_>) -> (String, Vec<u8>) {
         let (content_type, text) = match &self.body {
-            Some(Body::Json(json)) if is_sorted => (JSON, sorted_body::json(json, lookup)),
             Some(Body::Json(json)) => (JSON, expand_json(json, lookup)),
-            Some(Body::Form(table)) if is_sorted => (FORM, sorted_body::form(table, lookup)),
             Some(Body::Form(table)) => {
                 let mut fields = Vec::new();
                 form::encode_fields("", &expand_json(table, lookup), &mut fields);
@@ -127,12 +111,6 @@ impl Content {
             }
             Some(Body::EncodedForm(text)) => (FORM, form::expand_encoded(text, lookup)),
             Some(Body::Text(text)) => ("text/plain; charset=utf-8", expand(text, lookup)),
-            Some(Body::Multipart(table)) if is_sorted => {
-                let mut parts = Vec::new();
-                self.add_parts(None, &sorted_body::json(table, lookup), &mut parts);
-                parts.shared_sort_by_key(|part| part.file.is_some());
-                return multipart::write(&parts);
-            }
             Some(Body::Multipart(table)) => {
                 let mut parts = Vec::new();
                 self.add_parts(None, &expand_json(table, lookup), &mut parts);

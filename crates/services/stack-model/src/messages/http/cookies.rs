@@ -9,7 +9,6 @@ use std::cmp::Reverse;
 use cookie::Cookie;
 use splitbrain_core::SharedSort;
 
-use super::content::Style;
 use super::cookie_date;
 use super::message::Message;
 
@@ -20,8 +19,6 @@ const COOKIES_MAX: usize = 180;
 pub struct CookieJar {
     /// In the order of their creation.
     cookies: Vec<Stored>,
-    /// Whether cookies are kept by name alone and sent in alphabetical order, as in older recipes.
-    ignores_attributes: bool,
 }
 
 #[derive(Clone)]
@@ -45,22 +42,12 @@ pub struct CookieScope<'a> {
 }
 
 impl CookieJar {
-    pub fn new(style: Style) -> Self {
-        Self { cookies: Vec::new(), ignores_attributes: style == Style::Sorted }
-    }
-
     pub fn clear(&mut self) {
         self.cookies.clear();
     }
 
     /// Stores the cookies that a response sets, and removes those that it deletes.
     pub fn receive(&mut self, scope: CookieScope<'_>, response: &Message) {
-        if self.ignores_attributes {
-            for (name, value) in response.cookies() {
-                self.store(Stored::permanent(scope, name, value));
-            }
-            return;
-        }
         // Like a browser, this corrects `Expires` for a server whose clock is wrong.
         let server_time = response.header("date").and_then(cookie_date::parse).unwrap_or(scope.now);
         for (_, header) in response.headers.iter().filter(|(name, _)| name == "set-cookie") {
@@ -90,12 +77,7 @@ impl CookieJar {
             cookie.machine == scope.machine && cookie.expires > scope.now && cookie.covers(path)
         };
         let mut cookies: Vec<&Stored> = self.cookies.iter().filter(applies).collect();
-        if self.ignores_attributes {
-            cookies.retain(|cookie| !cookie.value.is_empty());
-            cookies.shared_sort_by_key(|cookie| cookie.name.clone());
-        } else {
-            cookies.shared_sort_by_key(|cookie| Reverse(cookie.path.len()));
-        }
+        cookies.shared_sort_by_key(|cookie| Reverse(cookie.path.len()));
         let pairs = cookies.iter().map(|cookie| format!("{}={}", cookie.name, cookie.value));
         pairs.collect::<Vec<_>>().join("; ")
     }
@@ -163,10 +145,10 @@ mod tests {
         CookieScope { machine: "web", target, now: NOW + seconds }
     }
 
-    fn jar(style: Style, headers: &[&str]) -> CookieJar {
+    fn jar(headers: &[&str]) -> CookieJar {
         let headers = headers.iter().map(|header| header.split_once(": ").unwrap());
         let headers = headers.map(|(name, value)| (name.into(), value.into())).collect();
-        let mut jar = CookieJar::new(style);
+        let mut jar = CookieJar::default();
         jar.receive(scope("/shop/cart?next=/a/b", 0), &Message { headers, ..Message::default() });
         jar
     }
@@ -174,7 +156,7 @@ mod tests {
     #[test]
     fn a_cookie_is_only_sent_below_its_path() {
         let headers = ["set-cookie: z=; Path=/", "set-cookie: b=\"2\"", "set-cookie: z=3; Path=/a"];
-        let jar = jar(Style::Browser, &headers);
+        let jar = jar(&headers);
         assert_eq!(jar.header(scope("/shop?x=1", 0)), "b=\"2\"; z=");
         assert_eq!(jar.header(scope("/shopping", 0)), "z=");
         assert_eq!(jar.header(scope("/a/b", 0)), "z=3; z=");
@@ -191,14 +173,8 @@ mod tests {
             "set-cookie: d=gone; EXPIRES = 1 January 1970 0:0:0 -0000; expires=never",
             "set-cookie: c=deleted; Max-Age=0",
         ];
-        let jar = jar(Style::Browser, &headers);
+        let jar = jar(&headers);
         let sent = [9, 10, 60].map(|seconds| jar.header(scope("/shop", seconds)));
         assert_eq!(sent, ["a=1; b=2", "b=2", ""]);
-    }
-
-    #[test]
-    fn an_older_recipe_ignores_the_attributes() {
-        let headers = ["set-cookie: z=1; Max-Age=0", "set-cookie: b=2", "set-cookie: e="];
-        assert_eq!(jar(Style::Sorted, &headers).header(scope("/", 0)), "b=2; z=1");
     }
 }

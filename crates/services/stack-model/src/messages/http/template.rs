@@ -6,8 +6,7 @@ use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode
 use serde_json::Value;
 use splitbrain_proxy::placeholders::{Syntax, Template};
 
-pub(super) const COMPONENT: &AsciiSet =
-    &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+const COMPONENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 const URL: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'#');
 
 /// Returns the value of a placeholder.
@@ -47,7 +46,7 @@ fn template(text: &str) -> Template<&str> {
     template
 }
 
-pub(super) fn escaped(value: &Value) -> String {
+fn escaped(value: &Value) -> String {
     utf8_percent_encode(&unquoted(value), COMPONENT).to_string()
 }
 

@@ -47,7 +47,7 @@ fn values_survive_a_round_trip_through_every_part_of_a_request() {
             body: Some(body),
             ..Content::default()
         };
-        let (headers, body) = content.render(&[("key", "default")], Style::Browser, lookup);
+        let (headers, body) = content.render(&[("key", "default")], lookup);
         let url = expand_url("/a b/{x}?q={x}", lookup);
         let text =
             format!("PUT {url} HTTP/1.1\r\n{headers}\r\n{}", String::from_utf8(body).unwrap());

@@ -79,11 +79,9 @@ fn a_commit_that_rolls_back_is_rejected() {
 }
 
 #[test]
-fn calls_have_codes_row_counts_and_old_names() {
+fn calls_have_codes_and_row_counts() {
     let turns = ["Qbegin", "CBEGIN|ZT", "Qselect f()", "CSELECT 3|ZT", "Qcommit", "E40001|ZI"];
-    let (requests, responses) = calls(&session(&turns));
-    let v1 = requests.into_iter().filter_map(|it| it.v1).map(|it| format!("{:?} {}", it.1, it.0));
-    assert_eq!(Vec::from_iter(v1), ["Read SELECT f", "Control COMMIT"]);
+    let (_, responses) = calls(&session(&turns));
     assert_eq!((responses[2].rows, responses[3].code.as_deref()), (Some(3), Some("40001")));
 }
 

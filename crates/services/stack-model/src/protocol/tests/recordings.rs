@@ -67,23 +67,8 @@ fn real_traffic_is_decoded_however_it_is_split() {
 }
 
 #[test]
-fn older_recipes_still_see_raw_bytes() {
-    for driver in DRIVERS {
-        for declared in [None, Protocol::named("http")] {
-            let undetected = crate::recipe::behavior::Behavior::of(3).undetected_protocols;
-            let actual =
-                listing(ConnectionDecoder::new(declared, undetected), &packets(driver), usize::MAX);
-            assert!(
-                actual.starts_with("0 → Opaque") && actual.lines().all(|it| it.ends_with(" bytes")),
-                "{actual}"
-            );
-        }
-    }
-}
-
-#[test]
 fn a_server_declared_as_http_may_speak_http2() {
-    let decoder = ConnectionDecoder::new(Protocol::named("http"), &[]);
+    let decoder = ConnectionDecoder::new(Protocol::named("http"));
     assert!(listing(decoder, &packets("http2"), usize::MAX).contains("POST /slow"));
 }
 

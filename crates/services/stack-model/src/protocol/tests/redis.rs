@@ -50,23 +50,17 @@ fn commands_without_a_reply_do_not_shift_replies() {
 
 #[test]
 fn commands_are_named_after_their_key() {
-    for (command, expected, is_blocking, v1) in [
-        ("xread block 0 streams jobs $", "Read XREAD jobs", true, Some("Read XREAD block")),
-        (
-            "xreadgroup group block c streams q >",
-            "Write XREADGROUP q",
-            false,
-            Some("Write XREADGROUP group"),
-        ),
-        ("hlen a", "Read HLEN a", false, Some("Write HLEN a")),
-        ("brpop a 0", "Write BRPOP a", true, None),
+    for (command, expected, is_blocking) in [
+        ("xread block 0 streams jobs $", "Read XREAD jobs", true),
+        ("xreadgroup group block c streams q >", "Write XREADGROUP q", false),
+        ("hlen a", "Read HLEN a", false),
+        ("brpop a 0", "Write BRPOP a", true),
     ] {
         let it = calls(&[commands(command)]).0.remove(0);
         assert_eq!(
             (&*format!("{:?} {}", it.class, it.signature), it.is_blocking),
             (expected, is_blocking)
         );
-        assert_eq!(it.v1.map(|it| format!("{:?} {}", it.1, it.0)).as_deref(), v1);
     }
 }
 

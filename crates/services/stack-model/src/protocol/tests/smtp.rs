@@ -1,7 +1,6 @@
 //! SMTP conversations.
 
 use super::*;
-use crate::recipe::behavior::Behavior;
 
 /// `|` ends a line. The server speaks first.
 fn check_smtp(turns: &[&str], expected: &[&str]) -> Vec<Vec<u8>> {
@@ -48,17 +47,13 @@ fn credentials_are_redacted() {
 }
 
 #[test]
-fn ftp_tls_and_old_recipes_are_not_decoded() {
-    for (version, request, is_opaque) in [
-        (6, "EHLO a\r\n", false),
-        (5, "EHLO a\r\n", true),
-        (3, "EHLO a\r\n", true),
-        (6, "USER ann\r\n", true),
-        (6, "\x16\x03\x01", true),
-    ] {
-        let mut decoder = ConnectionDecoder::new(None, Behavior::of(version).undetected_protocols);
+fn ftp_and_tls_are_not_decoded() {
+    for (request, is_opaque) in
+        [("EHLO a\r\n", false), ("USER ann\r\n", true), ("\x16\x03\x01", true)]
+    {
+        let mut decoder = ConnectionDecoder::default();
         assert_eq!(decoder.feed(Side::Callee, b"220 ready\r\n"), []);
         assert_eq!(decoder.feed(Side::Caller, request.as_bytes()).len(), 1);
-        assert_eq!(decoder.is_opaque, is_opaque, "{version} {request}");
+        assert_eq!(decoder.is_opaque, is_opaque, "{request}");
     }
 }

@@ -4,11 +4,8 @@
 //! repetition can then fail although the service is correct, so failures only count again once
 //! the client has passed.
 
-mod excuses;
-
 use std::collections::BTreeSet;
 
-use excuses::{is_caused_by_fault, missed_deadline, reports_rejected_retry};
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
@@ -223,13 +220,6 @@ impl<'a> Clients<'a> {
             || entries.iter().any(|it| {
                 matches!(it.kind, EntryKind::Fault { .. } | EntryKind::FaultEnded { .. })
             });
-        if !self.recipe.behavior().tests_client_failures {
-            let (calls, output) = (Vec::from_iter(world.calls_of(host)), &world.output[host]);
-            let lines = output.last_lines(usize::MAX);
-            return is_caused_by_fault(&calls, &lines, output.error().as_deref(), world.now())
-                || overlaps_fault && missed_deadline(&lines)
-                || repeats && reports_rejected_retry(&calls, &lines);
-        }
         let attempts = Attempts::new(&world.record, world.calls.made_by(host));
         if attempts.end_in_failure()
             || repeats && (attempts.has_rejected_retry() || overlaps_fault && attempts.has_stream())

@@ -151,7 +151,7 @@ impl Deploy {
         let problem = match &world.hosts[host].exit {
             Some(exit) if exit.is_success => {
                 let calls = Vec::from_iter(world.calls_of(host));
-                let errors = hidden_errors::find(&calls, world.settings.behavior);
+                let errors = hidden_errors::find(&calls);
                 let Some(call) = errors.fatal else { return Ok(()) };
                 let error = cause::describe(world.system, call);
                 format!("exited with status 0, but ignored an error: {error}")

@@ -44,7 +44,7 @@ pub fn interact<T>(
     let system = environment.system;
     system.hosts.keys().for_each(|it| backend.signal(it, Signal::ShiftClock(clock_shift_ms)));
     let recipe = Recipe::fault_free(system.file.clone(), u64::from(clock_shift_ms != 0));
-    let mut live = LiveSystem { run: Run::new(environment, &recipe, recipe.behavior(), backend) };
+    let mut live = LiveSystem { run: Run::new(environment, &recipe, backend) };
     let result = bring_up_all(&mut live.run).and_then(|()| work(&mut live));
     result.map_err(|halt| with_logs(&live.run.world, halt))
 }

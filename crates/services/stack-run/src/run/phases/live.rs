@@ -39,7 +39,7 @@ pub(crate) fn run_live(
     recipe: &Recipe,
     drive: impl FnOnce(&mut LiveRun<'_>) -> Result<(), Halt>,
 ) -> Result<(), Halt> {
-    let run = Run::new(environment, recipe, recipe.behavior(), backend);
+    let run = Run::new(environment, recipe, backend);
     let mut live = LiveRun { run, shell: Shell::default(), releases: Releases::default() };
     let result = start(&mut live.run).and_then(|()| drive(&mut live));
     result.map_err(|halt| with_logs(&live.run.world, halt))

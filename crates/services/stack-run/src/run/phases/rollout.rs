@@ -75,7 +75,7 @@ pub(super) fn watch_for_crashes(run: &mut Run<'_>) -> Result<(), Halt> {
 
 fn last_step<'a>(run: &Run<'a>) -> Option<&'a DeployStep> {
     let has_ended = !run.world.record.deploy.is_empty();
-    run.system.deploy.last().filter(|_| has_ended && run.recipe.behavior().deploy_awaits_calls)
+    run.system.deploy.last().filter(|_| has_ended && !run.recipe.ends_with_clients)
 }
 
 fn apply_step(run: &mut Run<'_>, step: &DeployStep) -> Result<(), Halt> {
@@ -198,7 +198,8 @@ fn soak(run: &mut Run<'_>, step: &DeployStep) -> Result<(), Halt> {
     serve_until(run, SOAK_EXTRA, |run| {
         run.clients.requests() >= enough || !run.world.has_clients()
     })?;
-    if !run.recipe.behavior().deploy_awaits_calls {
+    // A scenario has no fault-free run to compare with, or to reveal its long polls.
+    if run.recipe.ends_with_clients {
         return Ok(());
     }
     await_calls(run, step, start, since)?;

@@ -5,13 +5,11 @@ use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Command, Container, Program, Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
-use splitbrain_stack_model::recipe::behavior::Behavior;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
 use super::startup::bring_up;
-use super::warm_up::warm_up;
 use crate::backend::{Backend, Disks};
 use crate::check::{cause, hidden_errors};
 use crate::record::logs::LogFiles;
@@ -53,10 +51,8 @@ pub fn set_up(
     backend: &mut dyn Backend,
     disks: &Disks,
 ) -> Result<SetupResult, Halt> {
-    let machines = splitbrain_machine::Behavior::of(environment.system.revision);
-    let seed = if machines.seeds_setup_separately { SETUP_SEED } else { 0 };
-    let recipe = Recipe::fault_free(environment.system.file.clone(), seed);
-    let mut run = Run::new(environment, &recipe, behavior(environment.system), backend);
+    let recipe = Recipe::fault_free(environment.system.file.clone(), SETUP_SEED);
+    let mut run = Run::new(environment, &recipe, backend);
     run_steps(&mut run, disks).map_err(|halt| with_logs(&run.world, halt))?;
     let (duration, logs) =
         (run.world.now().next_multiple_of(SECOND), run.world.record.log_files(run.system));
@@ -67,23 +63,7 @@ pub fn set_up(
     let called_stubs = run.world.record.called_stubs(run.system);
     let writes = run.world.record.calls.iter().filter(|call| call.may_write());
     let writes = Fingerprint::of(&Vec::from_iter(writes.map(|call| (&call.text, &call.payload)))).0;
-    if !machines.warms_up_separately {
-        warm_up(&mut run)?;
-    }
     Ok(SetupResult { duration, warnings, logs, called_stubs, writes })
-}
-
-/// Runs the warm-up on new machines, which start from the saved disks.
-pub(crate) fn warm_up_separately(
-    environment: Environment<'_>,
-    backend: &mut dyn Backend,
-) -> Result<(), Halt> {
-    let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
-    warm_up(&mut Run::new(environment, &recipe, behavior(environment.system), backend))
-}
-
-fn behavior(system: &System) -> Behavior {
-    system.behavior().during_setup()
 }
 
 fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
@@ -191,7 +171,7 @@ fn complete(run: &mut Run<'_>, host: HostId, command: &Command) -> Result<(), Ha
 
 fn check_hidden_errors(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
     let calls = Vec::from_iter(run.world.calls_of(host));
-    let found = hidden_errors::find(&calls, run.world.settings.behavior);
+    let found = hidden_errors::find(&calls);
     let [fatal, doubtful] =
         [found.fatal, found.doubtful].map(|it| Some(cause::describe(run.system, it?)));
     if let Some(error) = fatal {

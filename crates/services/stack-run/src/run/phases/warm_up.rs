@@ -9,10 +9,12 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_stack_model::config::{Command, Installed, Program, Role, System};
 use splitbrain_stack_model::ids::ProgramId;
+use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::time::MS;
 
 use super::startup::{bring_up, start_stubs};
-use crate::run::coordinator::Run;
+use crate::backend::Backend;
+use crate::run::coordinator::{Environment, Run};
 use crate::run::result::Halt;
 
 /// Long enough for a few requests. Many frameworks import their handlers on the first one.
@@ -22,10 +24,11 @@ const LAUNCHERS: [&str; 5] = ["hatch", "pdm", "pipenv", "poetry", "uv"];
 const SCRIPT_DEPTH: u32 = 2;
 const SCRIPT_BYTES: u64 = 4096;
 
-pub(super) fn warm_up(run: &mut Run<'_>) -> Result<(), Halt> {
-    if !run.world.backend.caches_bytecode() {
-        return Ok(());
-    }
+/// Runs on new machines, which start from the saved disks.
+pub(crate) fn warm_up(environment: Environment<'_>, backend: &mut dyn Backend) -> Result<(), Halt> {
+    let recipe = Recipe::fault_free(environment.system.file.clone(), 0);
+    let run = &mut Run::new(environment, &recipe, backend);
+
     start_stubs(run);
     let all = &run.system.programs;
     let programs = programs_to_warm_up(run.system, run.environment.installed).into_iter();

@@ -14,7 +14,6 @@ use splitbrain_stack_model::protocol::{
     CallClass, ConnectionDecoder, Flow, Outcome, ProtocolEvent, Request, Resource, Response,
     Signature, StreamId, is_tls_request,
 };
-use splitbrain_stack_model::recipe::behavior::Behavior;
 use splitbrain_stack_model::recipe::patterns::Patterns;
 use splitbrain_stack_model::time::MS;
 use typed_index_collections::TiVec;
@@ -36,7 +35,6 @@ const REFUSALS_BEFORE_PACING: u32 = 8;
 pub(crate) struct CallTracker<'a> {
     system: &'a System,
     patterns: &'a Patterns,
-    behavior: Behavior,
     connections: LiteMap<ConnectionId, Connection>,
     hosts: TiVec<HostId, Activity>,
 }
@@ -86,9 +84,9 @@ struct Activity {
 }
 
 impl<'a> CallTracker<'a> {
-    pub(super) fn new(system: &'a System, patterns: &'a Patterns, behavior: Behavior) -> Self {
+    pub(super) fn new(system: &'a System, patterns: &'a Patterns) -> Self {
         let hosts = system.hosts.iter().map(|_| Activity::default()).collect();
-        Self { system, patterns, behavior, connections: LiteMap::new(), hosts }
+        Self { system, patterns, connections: LiteMap::new(), hosts }
     }
 
     pub(super) fn on_boot(&mut self, host: HostId) {
@@ -167,11 +165,7 @@ impl<'a> CallTracker<'a> {
     /// Whether to slow down a host's connections. Retrying without a pause would otherwise cost
     /// a lot of CPU time for very little simulated time.
     pub(super) fn needs_pacing(&self, from: HostId, to: HostId) -> bool {
-        self.behavior.paces_refused_connections
-            && self.hosts[from]
-                .refusals
-                .get(&to)
-                .is_some_and(|&count| count >= REFUSALS_BEFORE_PACING)
+        self.hosts[from].refusals.get(&to).is_some_and(|&count| count >= REFUSALS_BEFORE_PACING)
     }
 
     pub(super) fn is_connecting(&self, id: ConnectionId) -> bool {
@@ -187,10 +181,7 @@ impl<'a> CallTracker<'a> {
     ) {
         let connection = Connection {
             hosts,
-            decoder: ConnectionDecoder::new(
-                self.system.program(hosts[Side::Callee]).protocol,
-                self.behavior.undetected_protocols,
-            ),
+            decoder: ConnectionDecoder::new(self.system.program(hosts[Side::Callee]).protocol),
             named,
             is_connecting: true,
             opened: now,
@@ -208,7 +199,7 @@ impl<'a> CallTracker<'a> {
     }
 
     pub(super) fn on_thread(&mut self, (id, side): Endpoint, thread: i32) {
-        let connection = self.connections.get_mut(&id).filter(|_| self.behavior.follows_threads);
+        let connection = self.connections.get_mut(&id);
         let Some(Connection { writer, pending, hosts, .. }) = connection else { return };
         if side == Side::Caller {
             return *writer = Some(thread);
@@ -223,15 +214,7 @@ impl<'a> CallTracker<'a> {
         if from == Side::Caller {
             self.connection(id).awaits_tls = is_tls_request(bytes);
         }
-        let mut events = self.connection(id).decoder.feed(from, bytes);
-        for event in events.iter_mut().filter(|_| self.behavior.names_calls_by_spelling) {
-            if let ProtocolEvent::Request(request) = event
-                && let Some(v1) = request.v1.take()
-            {
-                (request.signature, request.class) = v1;
-            }
-        }
-        events
+        self.connection(id).decoder.feed(from, bytes)
     }
 
     /// Records an event, and returns the call whose request or response is now in flight.
@@ -314,8 +297,7 @@ impl<'a> CallTracker<'a> {
         id: ConnectionId,
         is_reset: bool,
     ) {
-        let is_final = is_reset && self.behavior.reset_ends_all_calls;
-        let is_abandoned = |it: &CallId| is_final || record.calls[*it].sent + 20 * MS < record.now;
+        let is_abandoned = |it: &CallId| is_reset || record.calls[*it].sent + 20 * MS < record.now;
         for call in Vec::from_iter(self.connection(id).awaited.extract_if(.., is_abandoned)) {
             record.calls[call].ended = Some(record.now);
         }
@@ -484,16 +466,8 @@ impl<'a> CallTracker<'a> {
         let programs = [self.system.hosts[caller].program, named];
         let (resource, server) =
             (signature.resource, &self.system.programs[programs[side.peer()]].name);
-        signature.resource = self.patterns.apply_redacted(
-            server,
-            &resource,
-            self.behavior.name_segments,
-            &record.secrets,
-        );
-        if self.behavior.names_actions
-            && signature.is_http()
-            && self.system.program(to).is_service()
-        {
+        signature.resource = self.patterns.apply_redacted(server, &resource, &record.secrets);
+        if signature.is_http() && self.system.program(to).is_service() {
             let url = text.split(' ').nth(1).unwrap_or("");
             signature.action = action(url, payload.first().map_or("", String::as_str));
             record.secrets.hide_in_call_name(&mut signature.action);
@@ -586,7 +560,7 @@ mod tests {
         let system =
             splitbrain_stack_model::config::parse("machines.a = 'x'\nclients.c = 'x {a}'").unwrap();
         let (patterns, record, id) = (Patterns::default(), &mut Record::default(), ConnectionId(0));
-        let mut tracker = CallTracker::new(&system, &patterns, Behavior::of(4));
+        let mut tracker = CallTracker::new(&system, &patterns);
         tracker.on_connect(0, id, [HostId(1), HostId(0)], ProgramId(0));
         let [first, _, ack, call] = [
             (Flow::Delivery, "job-1", Side::Caller),
@@ -612,11 +586,8 @@ mod tests {
         let system =
             splitbrain_stack_model::config::parse("machines.a = 'x'\nclients.c = 'x {a}'").unwrap();
         let patterns = Patterns::default();
-        let (mut tracker, mut record, id) = (
-            CallTracker::new(&system, &patterns, Behavior::of(4)),
-            Record::default(),
-            ConnectionId(0),
-        );
+        let (mut tracker, mut record, id) =
+            (CallTracker::new(&system, &patterns), Record::default(), ConnectionId(0));
         tracker.on_connect(0, id, [HostId(1), HostId(0)], ProgramId(0));
         for stream in [1, 3, 1].map(StreamId) {
             let request = Request { stream, ..Request::housekeeping("ping") };

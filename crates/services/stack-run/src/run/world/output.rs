@@ -71,7 +71,7 @@ impl Output {
     }
 
     /// The line that best explains a failure. Errors from the program's last moment come first.
-    pub(crate) fn error(&self) -> Option<String> {
+    fn error(&self) -> Option<String> {
         let (end, last) = self.tail.back()?;
         let recent = self.tail.iter().rev().take_while(|it| it.0 + 40 * MS >= *end).count();
         let error = error_in(&self.last_lines(recent)).or_else(|| error_in(&self.last_lines(12)));

@@ -29,8 +29,6 @@ pub(crate) enum Stage {
     WarmUp {
         steps: u64,
     },
-    /// In older revisions, the warm-up continues on the machines of the steps.
-    Whole,
 }
 
 /// The hash of each setting, by its name in messages. The values may be secret.
@@ -42,7 +40,7 @@ impl Stage {
     pub(super) fn programs(self, system: &System, installed: &Installed) -> BTreeSet<ProgramId> {
         let mut started = match self {
             Self::Steps => BTreeSet::new(),
-            _ => set_of(programs_to_warm_up(system, installed)),
+            Self::WarmUp { .. } => set_of(programs_to_warm_up(system, installed)),
         };
         // A program needs only those that are defined before it.
         for (id, program) in system.programs.iter_enumerated().rev() {
@@ -67,8 +65,6 @@ impl Settings {
         let mut settings = Self::default();
         if let Stage::WarmUp { steps } = stage {
             settings.add("the setup", &steps);
-        }
-        if !matches!(stage, Stage::Steps) {
             settings.add("the list of Python programs", &programs_to_warm_up(system, installed));
         }
         for program in programs.iter().map(|it| &system.programs[*it]) {

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use splitbrain_histories::show::visible::shown;
 use splitbrain_runner::campaign::parse_result;
 use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
+use splitbrain_stack_model::recipe::migrate;
 
 use super::identity::{Identity, hash};
 use super::request::whole_cycles;
@@ -56,6 +57,7 @@ pub(super) enum Outcome {
     Accepted(String),
     Failed {
         report: Vec<String>,
+        #[serde(deserialize_with = "migrate::embedded")]
         recipe: Box<Recipe>,
     },
 }

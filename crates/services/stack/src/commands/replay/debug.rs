@@ -5,7 +5,6 @@ use std::cell::Cell;
 use anyhow::Result;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
-use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::{Focus, Halt, Mode};
 use splitbrain_stack_run::runner::Runner;
@@ -14,12 +13,12 @@ use super::retest::Replay;
 use super::shell;
 use crate::evidence::experiments::Lab;
 use crate::evidence::obligations::Subject;
-use crate::replay::repeat;
+use crate::replay::{repeat, repeat_saved};
 use crate::report::Summary;
 
 pub(super) fn pause(replay: &Replay<'_>, step: usize, command: &[String]) -> Result<u8> {
-    let recipe = &replay.saved.recipe;
     replay.with_runner(&replay.saved.system()?, |runner, _| {
+        let recipe = &with_current_names(runner, &replay.saved.recipe)?;
         let focus = reported_part(runner, recipe, Mode::default())?;
         runner.pause(recipe, focus, step, &|paused| shell::open(paused, command, replay.stop))
     })
@@ -28,9 +27,10 @@ pub(super) fn pause(replay: &Replay<'_>, step: usize, command: &[String]) -> Res
 pub(super) fn stop_at_breakpoints(replay: &Replay<'_>) -> Result<u8> {
     let (mut system, saved) = (replay.saved.system()?, &replay.saved.recipe);
     ignore_breakpoints_without_hooks(&mut system);
-    let recipe =
-        Recipe { observers: Observers { source: true, ..saved.observers }, ..saved.clone() };
     replay.with_runner(&system, |runner, _| {
+        let mut recipe = with_current_names(runner, saved)?;
+        recipe.observers.source = true;
+
         let mode = Mode { debugs: true, ..Mode::default() };
         let (focus, has_stopped) =
             (Cell::new(reported_part(runner, &recipe, mode)?), Cell::new(false));
@@ -58,6 +58,21 @@ pub(super) fn stop_at_breakpoints(replay: &Replay<'_>) -> Result<u8> {
         }
         Ok(status)
     })
+}
+
+/// The recipe whose steps a plain replay lists. Warns if those may not be the saved ones.
+fn with_current_names(runner: &Runner<'_>, saved: &Recipe) -> Result<Recipe, Halt> {
+    let Some(program) = saved.saved_by.other_program() else { return Ok(saved.clone()) };
+    _ = write_err(&format!("note: {program} saved this run,\nso its steps may differ.\n"));
+    if saved.faults.iter().all(|fault| fault.call().is_none()) {
+        return Ok(saved.clone());
+    }
+
+    let execute = &|recipe: &Recipe, experiment| {
+        runner.run(recipe, Mode { experiment, ..Mode::default() }, &|| false)
+    };
+    let result = repeat_saved(Lab { system: runner.system, is_real: false, execute }, saved)?;
+    Ok(if result.failure.is_some() { result.recipe } else { saved.clone() })
 }
 
 /// The setup has no hooks, so pdb would find its stdin closed and end the program.

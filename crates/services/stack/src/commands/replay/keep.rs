@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use splitbrain_core::Validity;
+use splitbrain_machine::SavedBy;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::pair::RaceRun;
@@ -19,7 +20,7 @@ use super::retest::Replay;
 use crate::commands::regressions;
 use crate::evidence::experiments::Lab;
 use crate::replay::saved_run::{Needs, SavedRun};
-use crate::replay::{repeat, test_fix};
+use crate::replay::{repeat_saved, test_fix};
 use crate::report::portable_recipe;
 
 const NAME_MAX: usize = 80;
@@ -52,7 +53,7 @@ pub(super) fn keep(replay: &Replay<'_>, name: &str) -> Result<u8> {
         };
         let lab = Lab { system, is_real: false, execute };
         let quick = replay.fails_as_before(runner, &|| false);
-        let exact = quick.map_or_else(|| repeat(lab, &saved.recipe), Ok)?;
+        let exact = quick.map_or_else(|| repeat_saved(lab, &saved.recipe), Ok)?;
         let test = contents(system, saved, exact.clone()).map_err(Halt::because)?;
         let kept = SavedRun::parse(&file, &test.to_string()).map_err(Halt::because)?;
         let verdict = test_fix(system, lab, setup, &kept, exact)?;
@@ -78,8 +79,14 @@ fn contents(system: &System, saved: &SavedRun, mut run: RunResult) -> Result<Val
     let requests = key_requests(system, &run);
     run.record.hide_secrets();
     let requests = &requests & &key_requests(system, &run);
-    // With `date = "now"`, a fixed date would soon need a setup of its own, and old certificates.
-    let recipe = Recipe { date: None, ..saved.recipe.clone() };
+    // With `date = "now"`, a fixed date would soon have expired certificates.
+    let mut recipe = Recipe { date: None, ..saved.recipe.clone() };
+    if run.failure.is_some() && !recipe.saved_by.is_this_program() {
+        // It has just failed on this simulator, perhaps with new names for its calls.
+        recipe.faults.clone_from(&run.recipe.faults);
+        recipe.saved_by = SavedBy::this_program();
+        recipe.original = None;
+    }
     let mut test = portable_recipe(&recipe, &run.record.secrets);
     ensure!(
         test["faults"] == json!(recipe.faults)

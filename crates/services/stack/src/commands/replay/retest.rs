@@ -17,7 +17,7 @@ use crate::commands::test::halted;
 use crate::commands::verdicts::{print, terminal_width};
 use crate::evidence::experiments::Lab;
 use crate::replay::saved_run::SavedRun;
-use crate::replay::{identity, repeat, test_fix};
+use crate::replay::{identity, repeat_saved, test_fix};
 use crate::report::{self, Summary, Verdict};
 
 pub(super) struct Replay<'a> {
@@ -65,7 +65,7 @@ impl Replay<'_> {
             runner.run(it, Mode { experiment, ..Mode::default() }, &is_obsolete)
         };
         let lab = Lab { system, is_real: false, execute };
-        let exact = repeat(lab, &self.saved.recipe)?;
+        let exact = repeat_saved(lab, &self.saved.recipe)?;
         is_shown &= exact.failure.is_some();
         if is_watched && exact.failure.is_none() && self.saved.tests_fix() {
             _ = write_err("The saved run has no findings. Trying similar runs.\n");

@@ -32,7 +32,7 @@ pub(crate) fn explain_failures(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResul
     let host = result.failure.as_ref().and_then(|it| it.host);
     let client = host.filter(|it| lab.system.role(*it) == Role::Client);
     let was_suspended = client.is_some_and(|it| result.record.suspended(it, 0..u64::MAX) > 0);
-    if was_suspended && !recipe.faults.is_empty() && recipe.behavior().tests_client_failures {
+    if was_suspended && !recipe.faults.is_empty() {
         return explain_failures(lab, &Recipe { never_suspends: true, ..recipe.clone() });
     }
     Ok(result)

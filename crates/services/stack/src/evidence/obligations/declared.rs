@@ -40,8 +40,6 @@ impl Obligations {
             long_polls: _,
             allowed_addresses: _,
             date: _,
-            revision: _,
-            replayed_version: _,
             hosts: _,
             context: _,
             env: _,

@@ -21,8 +21,18 @@ const LISTED_MAX: usize = 40;
 const SUSPICIOUS_MAX: usize = 3;
 
 impl<'a> Summary<'a> {
-    pub(crate) const NOT_INJECTED: &'static str =
-        "a fault was not injected, because the programs now make different calls";
+    /// Why a replay is inconclusive if one of its faults did not fire.
+    pub(crate) fn not_injected(saved: &Recipe) -> String {
+        match saved.saved_by.other_program() {
+            Some(program) => format!(
+                "a fault was not injected. It was saved by {program}, which may have named its \
+                 call differently. Run 'splitbrain sim' again"
+            ),
+            None => {
+                "a fault was not injected, because the programs now make different calls".into()
+            }
+        }
+    }
 
     /// Whether the fault-free run shows that further runs would prove nothing. A server may be used
     /// only after a fault, but in real time a program might be writing to the user's own instead.
@@ -140,7 +150,7 @@ impl<'a> Summary<'a> {
                 .for_each(|it| obligations.doubt(Subject::Baseline, it));
         }
         if !result.fired.is_superset(&recipe.fired) {
-            obligations.doubt(Subject::AnyFault, Self::NOT_INJECTED.into());
+            obligations.doubt(Subject::AnyFault, Self::not_injected(recipe));
         }
         if recipe.deploy().is_some() && !recipe.ends_with_clients {
             obligations.require_deploy(system);

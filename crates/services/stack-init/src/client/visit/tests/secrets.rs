@@ -90,10 +90,7 @@ fn a_kept_value_is_shown_and_can_be_moved_out() {
         let client = system.programs.iter().find(|program| program.name == "v").unwrap();
         let Some(Builtin::Client(list)) = &client.builtin else { panic!("{text}") };
         let values = client.list_values(&[]);
-        let (_, body) =
-            list.requests[0]
-                .content
-                .render(&[], system.behavior().http_style, &|name| values[name].clone());
+        let (_, body) = list.requests[0].content.render(&[], &|name| values[name].clone());
         translation.draft.credentials.clear();
         let before = String::from_utf8(sent(&translation.draft).body).unwrap();
         assert_eq!(String::from_utf8(body).unwrap(), before.replace("%20", "+"));

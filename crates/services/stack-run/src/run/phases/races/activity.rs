@@ -48,7 +48,7 @@ impl Activity {
         let (first, mut last) = (run.world.record.calls.len(), BTreeMap::new());
         run.until(LONG_WAIT, |run| run.world.record.calls.len() > first + CALLS_MAX)?;
         let has_sqlite = run.system.programs.iter().any(|program| program.sqlite.is_some());
-        if has_sqlite && run.recipe.behavior().has_further_trials {
+        if has_sqlite {
             self.unseen_period = SQLITE_PERIOD;
         }
         for (id, call) in service_calls(run, 0) {

@@ -124,7 +124,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             tried: BTreeSet::new(),
             check_results: None,
             rewinds: Rewinds::default(),
-            pauses_hooks: run.recipe.behavior().reports_first_trial,
+            pauses_hooks: true,
             is_broken: false,
             lowered: None,
             requests: 0,
@@ -203,7 +203,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             ids: (first, labels[0]),
             login_ids: (first + IDS_PER_USER - 2, labels[1]),
             values,
-            cookies: CookieJar::new(self.run.system.behavior().http_style),
+            cookies: CookieJar::default(),
             webhooks: Vec::new(),
         }
     }
@@ -269,8 +269,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         request.keep_cookies(&response, &mut user.cookies, date, &lookup);
         let client = &self.run.system.programs[self.steps[step].client].builtin;
         let has_values = reply.is_success()
-            || self.run.recipe.behavior().captures_from_errors
-                && matches!(client, Some(Builtin::Client(list))
+            || matches!(client, Some(Builtin::Client(list))
                     if list.captures_from_error(request, reply.status));
         for (name, value) in request.capture(&response, &lookup) {
             user.values.remove(name);

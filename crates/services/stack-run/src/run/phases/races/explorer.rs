@@ -75,9 +75,7 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
 /// Plans all pairs, and returns those that the recipe selects.
 fn own_shard(driver: &mut Driver<'_, '_>) -> Shard {
     let mut pairs = plan::pairs(driver.run.system, &driver.steps);
-    if driver.run.recipe.behavior().has_further_trials {
-        pairs.extend(days::plan(driver));
-    }
+    pairs.extend(days::plan(driver));
     let Driver { run, steps, totals, .. } = driver;
     let Selection { shard, requests, known, skips_bursts } = &run.recipe.selection;
     if *skips_bursts {

@@ -105,7 +105,7 @@ impl PairTest {
             return Ok(false);
         }
         note_references(driver, pair, true);
-        if pair.kind == PairKind::Retry && driver.run.recipe.behavior().has_further_trials {
+        if pair.kind == PairKind::Retry {
             self.plan_cuts(driver);
             return Ok(true);
         }
@@ -115,21 +115,19 @@ impl PairTest {
             self.add_reference(driver, reversed)?;
         }
         let (system, record) = (driver.run.system, &driver.run.world.record);
-        let candidates = Schedule::candidates(system, record, pair, &self.references.trials);
+        let candidates = Schedule::candidates(record, pair, &self.references.trials);
         self.schedules = candidates.into_iter().enumerate().collect();
         if is_independent {
             self.schedules.truncate(1);
             self.may_be_scarce = false;
         }
-        if pair.kind != PairKind::Retry {
-            let after = checks::results(driver)?;
-            self.checks = system
-                .checks
-                .keys()
-                .filter(|it| after[it.0].is_none() || after[it.0] == before[it.0])
-                .collect();
-            self.usual_checks = after;
-        }
+        let after = checks::results(driver)?;
+        self.checks = system
+            .checks
+            .keys()
+            .filter(|it| after[it.0].is_none() || after[it.0] == before[it.0])
+            .collect();
+        self.usual_checks = after;
         Ok(true)
     }
 
@@ -354,9 +352,8 @@ impl PairTest {
             return Ok(None);
         };
         let is_confirmation = driver.run.recipe.races != RaceRun::AllPairs;
-        let reports_first = !is_confirmation || driver.run.recipe.behavior().reports_first_trial;
-        let digest = (reports_first && is_confirmation)
-            .then(|| driver.run.world.record.digest_so_far(driver.run.system));
+        let digest =
+            is_confirmation.then(|| driver.run.world.record.digest_so_far(driver.run.system));
         for reference in self.further_references(schedule, trial) {
             if self.difference(trial).is_some() && !self.is_remembered {
                 driver.run.advance(OVER_A_SECOND)?;
@@ -367,36 +364,32 @@ impl PairTest {
             self.note_oddities(driver, trial);
             return Ok(None);
         };
-        let Some((again, repeated)) = self.repeat(driver, schedule, trial, &first)? else {
+        if !self.recurs(driver, schedule, trial, &first)? {
             // The job may have come back during the repetition, after a longer lease.
             if trial.job == Some(JobFate::Abandoned) {
                 driver.totals.gaps.note(Gap::Resume, &driver.steps[self.pair.steps[A]].name, false);
             }
             return Ok(None);
-        };
+        }
         if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
             self.schedules.clear();
         }
         self.has_differed = true;
-        let (trial, difference) = if !reports_first {
-            (again, repeated)
-        } else if original.fingerprint(trial) == first.fingerprint(trial) {
-            // A confirmation that skips the further references must give the same report.
-            (trial.clone(), original)
-        } else {
-            (trial.clone(), first)
-        };
-        Ok(Some(Found { schedule: position, trial, difference, digest }))
+
+        // A confirmation that skips the further references must give the same report.
+        let is_unchanged = original.fingerprint(trial) == first.fingerprint(trial);
+        let difference = if is_unchanged { original } else { first };
+        Ok(Some(Found { schedule: position, trial: trial.clone(), difference, digest }))
     }
 
-    /// Returns another trial with the same difference, if that also outlasts late work.
-    fn repeat(
+    /// Whether another trial has the same difference, and that also outlasts late work.
+    fn recurs(
         &self,
         driver: &mut Driver<'_, '_>,
         schedule: &Schedule,
         trial: &Trial,
         first: &Difference,
-    ) -> Result<Option<(Trial, Difference)>, Halt> {
+    ) -> Result<bool, Halt> {
         let is_error = first.id == RACE_ERROR;
         let is_same =
             |it: &Difference| it.id == first.id && (is_error || it.subjects == first.subjects);
@@ -409,15 +402,16 @@ impl PairTest {
                 again = TrialRun::prepare(driver, &self.pair, rewinds)?.run(schedule)?;
             }
         }
-        let trial = again.trial.clone();
-        let Some(difference) = self.difference(&trial).filter(is_same) else { return Ok(None) };
+        if self.difference(&again.trial).filter(is_same).is_none() {
+            return Ok(false);
+        }
         let is_related = |late: Difference| {
             first.subjects.is_empty() || late.subjects.iter().any(|it| first.subjects.contains(it))
         };
         let is_lasting = is_error
             || self.pair.kind == PairKind::Lag
             || self.difference(&again.much_later()?).is_some_and(is_related);
-        Ok(is_lasting.then_some((trial, difference)))
+        Ok(is_lasting)
     }
 
     /// Notes what is remarkable about a trial that has no finding.
@@ -484,7 +478,7 @@ impl PairTest {
         driver: &mut Driver<'_, '_>,
         before: &[Option<String>],
     ) -> Result<Option<CheckId>, Halt> {
-        if self.checks.is_empty() && driver.run.recipe.behavior().has_further_trials {
+        if self.checks.is_empty() {
             return Ok(None);
         }
         let now = checks::results(driver)?;

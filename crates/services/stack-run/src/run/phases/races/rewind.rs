@@ -44,9 +44,8 @@ pub(super) fn is_possible(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
     let is_plain =
         |step: &usize| steps[*step].background.is_none() && steps[*step].webhook.is_none();
     let failures = rewinds.forbidden.iter().filter(|old| old.steps == pair.steps).count();
-    let fails_every_call = driver.run.recipe.behavior().has_further_trials;
     rewinds.is_enabled
-        && (pair.kind.has_two_orders() || pair.kind == PairKind::Retry && fails_every_call)
+        && (pair.kind.has_two_orders() || pair.kind == PairKind::Retry)
         && (is_long || has_login)
         && pair.steps.iter().all(is_plain)
         && failures < FAILURES_MAX

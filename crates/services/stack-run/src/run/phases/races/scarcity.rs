@@ -65,7 +65,7 @@ pub(super) fn starts(
 
     let may_count = clues.checks_its_table || !clues.has_rows;
     let mut places = limits::places(&driver.steps, &driver.database.tables, pair);
-    places.retain(|_| may_count && driver.run.recipe.behavior().has_further_trials);
+    places.retain(|_| may_count);
     let mut starts = last_ones;
     let mut is_reached = false;
     for place in &places {

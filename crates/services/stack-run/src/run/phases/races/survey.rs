@@ -48,14 +48,10 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     system.hosts_in(Role::Client).for_each(|it| driver.run.world.hosts[it].is_running = true);
     driver.open_database()?;
     let initial = driver.database.snapshot(driver.run, false)?;
-    if driver.run.recipe.behavior().has_further_trials {
-        driver.run.world.report_file_operations();
-    }
+    driver.run.world.report_file_operations();
     driver.activity.learn(driver.run)?;
-    if driver.run.recipe.behavior().has_further_trials {
-        driver.database.snapshot(driver.run, false)?;
-        driver.database.find_ticking_columns(&initial);
-    }
+    driver.database.snapshot(driver.run, false)?;
+    driver.database.find_ticking_columns(&initial);
     let clients =
         Vec::from_iter(system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client));
     for &(client, program) in &clients {

@@ -42,8 +42,6 @@ pub(super) fn describe(
         || request.may_write() && (calls.is_empty() || calls.iter().any(is_stored));
     step.writes_logs |= request.may_write() && !step.footprint.written.is_empty();
     step.reads_replica |= calls.iter().any(|it| system.replication.is_replica(it.to));
-    let commits = calls.iter().filter(|it| it.is_durable_write() && Some(it.sent) <= request.ended);
-    step.commits_twice |= commits.count() > 1;
     let keys = calls.iter().filter(|it| is_redis(it)).map(|it| it.resource.name().to_owned());
     step.shared_keys = keys.filter(|it| pass == 0 || step.shared_keys.contains(it)).collect();
     step.background = step

@@ -76,7 +76,6 @@ impl TrialRun<'_, '_, '_> {
                 offset.map_or(Ok(()), |_| self.send(B))?;
                 self.driver.send_steps(&mut self.users[A], |at, _| at > own && at - own >= split)
             }
-            Schedule::Cut(ref point) => self.cut(point),
             Schedule::Fail(ref cut) if cut.moment == Moment::Crash => {
                 self.trial.cut = Some(Cut::clone(cut));
                 self.crash(&cut.point)
