@@ -507,11 +507,11 @@ impl Record {
                     .flat_map(|line| [&mut line.value, &mut line.key]),
             );
         }
-        texts.iter().for_each(|text| self.secrets.learn_all(text));
-        values.iter().for_each(|value| self.secrets.learn_all(&value.to_string()));
+        texts.iter().for_each(|text| self.secrets.learn(text));
+        values.iter().for_each(|value| self.secrets.learn(&value.to_string()));
         for (field, value) in rows.iter_mut().flat_map(|it| it.named_values()) {
-            self.secrets.learn_all(&field);
-            self.secrets.learn_all(value);
+            self.secrets.learn(&field);
+            self.secrets.learn(value);
         }
         rows.into_iter().for_each(|it| it.hide_secrets(&self.secrets));
         texts.into_iter().for_each(|text| self.secrets.hide(text));

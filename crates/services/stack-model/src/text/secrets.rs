@@ -8,7 +8,6 @@
 mod classify;
 mod encodings;
 mod known;
-mod names;
 mod scan;
 mod shapes;
 #[cfg(test)]
@@ -18,10 +17,9 @@ mod variables;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-pub use classify::Credential;
+pub use classify::{Credential, Secrecy, field_secrecy, secrecy};
 use encodings::{Unescaped, binary_spellings};
 use known::Known;
-pub use names::{HIDDEN, Secrecy, field_secrecy, secrecy};
 use percent_encoding::percent_decode_str;
 pub use shapes::{card_numbers, is_encoded_file, is_uuid, keys_in, long_words, secret_shapes};
 use splitbrain_core::SharedSort;
@@ -29,18 +27,15 @@ pub use variables::is_secret_name;
 
 use crate::text::segment::is_word;
 
+pub const HIDDEN: &str = "***";
+
 #[derive(Clone, Default, Debug)]
 pub struct Secrets {
-    /// The secrets that are redacted during every run. A run's digest depends on this set.
     known: Known,
-    /// The secrets and spellings that recipe version 9 has added to that set.
-    further: Known,
     /// Whether any secret has a character that an encoder might escape.
     has_punctuation: bool,
     /// For a value that may just be the name of a Redis key, its variable, such as `QUEUE_KEY`.
     labels: BTreeMap<String, String>,
-    /// Whether the further secrets are only redacted after the run, as in older recipes.
-    pub defers_further: bool,
     /// Names that appear all over a report, so that hiding them would only give them away.
     pub(crate) public: BTreeSet<String>,
 }
@@ -79,7 +74,7 @@ pub fn is_unmistakable(value: &str) -> bool {
 impl Secrets {
     /// Remembers a secret, along with its decoded and JSON-escaped spellings.
     pub fn add(&mut self, value: &str) {
-        if self.known.contains(value) || self.public.contains(value) {
+        if self.public.contains(value) {
             return;
         }
         let url_decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
@@ -108,34 +103,32 @@ impl Secrets {
         let lines = lines.map(String::from);
         for spelling in binary_spellings(value).into_iter().chain(lines).chain([value.into()]) {
             self.add_unescaped(&spelling);
-            self.further.insert(spelling);
+            self.known.insert(spelling);
         }
     }
 
     fn add_unescaped(&mut self, value: &str) {
         self.has_punctuation |= !value.bytes().all(|byte| byte.is_ascii_alphanumeric());
         if let Some(unescaped) = Unescaped::of(value) {
-            self.further.insert(unescaped.text);
+            self.known.insert(unescaped.text);
         }
     }
 
     /// Remembers an environment variable's value, if it is secret.
     pub fn add_variable(&mut self, name: &str, value: &str) {
-        for part in variables::parts_hidden_in_runs(name, value) {
+        for part in variables::secret_parts(name, value) {
             self.add(part);
+            self.declare(part);
         }
+
         let is_plain = value.split(':').all(is_word);
         if is_plain && secrecy(name) == Secrecy::None && self.known.contains(value) {
             self.labels.entry(value.into()).or_insert_with(|| name.into());
-        }
-        for part in variables::secret_parts(name, value) {
-            self.declare(part);
         }
     }
 
     pub fn extend(&mut self, other: &Self) {
         self.known.extend(&other.known);
-        self.further.extend(&other.further);
         self.has_punctuation |= other.has_punctuation;
         self.labels.extend(other.labels.clone());
         self.public.extend(other.public.clone());
@@ -145,39 +138,31 @@ impl Secrets {
     #[must_use]
     pub fn unmistakable(&self, context: &str) -> Self {
         let mut result = Self { has_punctuation: self.has_punctuation, ..Self::default() };
-        for value in self.known.iter().chain(self.further.iter()) {
+        for value in self.known.iter() {
             if is_unmistakable(value) && !context.contains(value) {
-                result.further.insert(value.into());
+                result.known.insert(value.into());
             }
         }
         result
     }
 
-    /// Remembers the secrets that a text names, as far as a run needs them.
+    /// Remembers the secrets that a text names.
     pub fn learn(&mut self, text: &str) {
         for found in scan::find(text).into_iter().filter(|it| it.is_certain) {
             self.add(&text[found.range]);
         }
-    }
-
-    /// Remembers all the secrets that a text names.
-    pub fn learn_all(&mut self, text: &str) {
-        self.learn(text);
         for found in scan::find_classified(text) {
             // In `wrong PIN: user not found`, `user` is only hidden in that place.
             let value = &text[found.range];
-            if is_unmistakable(value) && !self.public.contains(value) {
-                self.add_unescaped(value);
-                self.further.insert(value.into());
+            if is_unmistakable(value) {
+                self.add(value);
             }
         }
     }
 
     /// Redacts the secrets that a text names, and all known ones.
     pub fn hide(&self, text: &mut String) {
-        let mut ranges = named_secrets(text);
-        ranges.extend(self.find(text));
-        replace(text, ranges, &BTreeMap::new());
+        replace(text, self.find_with_named(text), &BTreeMap::new());
     }
 
     /// Redacts only the known secrets and API keys, in a text that is not all the user's.
@@ -189,44 +174,29 @@ impl Secrets {
     pub fn find(&self, text: &str) -> Vec<Range<usize>> {
         let mut ranges = Vec::new();
         self.known.find(text, &mut ranges);
-        self.find_further(text, &mut ranges);
-        ranges
-    }
+        ranges.extend(keys_in(text));
 
-    /// Redacts a log line that becomes part of a run's digest. A report redacts it again.
-    pub fn hide_in_log(&self, line: &mut String) {
-        replace(line, self.find_in_run(line), &BTreeMap::new());
+        if self.has_punctuation
+            && let Some(unescaped) = Unescaped::of(text)
+        {
+            let mut found = Vec::new();
+            self.known.find(&unescaped.text, &mut found);
+            ranges.extend(found.iter().map(|range| unescaped.original(range)));
+        }
+        ranges
     }
 
     /// Like `hide`, but keeps calls to different keys apart, because verdicts depend on that.
     pub fn hide_in_call_name(&self, name: &mut String) {
-        replace(name, self.find_in_run(name), &self.labels);
+        replace(name, self.find_with_named(name), &self.labels);
     }
 
     pub(crate) fn has_label_for(&self, name: &str) -> bool {
         self.labels.keys().any(|it| name.contains(it))
     }
 
-    fn find_in_run(&self, text: &str) -> Vec<Range<usize>> {
-        let mut ranges = Vec::from_iter(scan::find(text).into_iter().map(|it| it.range));
-        self.known.find(text, &mut ranges);
-        if !self.defers_further {
-            self.find_further(text, &mut ranges);
-        }
-        ranges
-    }
-
-    fn find_further(&self, text: &str, ranges: &mut Vec<Range<usize>>) {
-        self.further.find(text, ranges);
-        ranges.extend(keys_in(text));
-        if self.has_punctuation
-            && let Some(unescaped) = Unescaped::of(text)
-        {
-            let mut found = Vec::new();
-            self.known.find(&unescaped.text, &mut found);
-            self.further.find(&unescaped.text, &mut found);
-            ranges.extend(found.iter().map(|range| unescaped.original(range)));
-        }
+    fn find_with_named(&self, text: &str) -> Vec<Range<usize>> {
+        [named_secrets(text), self.find(text)].concat()
     }
 }
 

@@ -1,9 +1,9 @@
 //! Decides whether a field or variable holds a secret, from its name and its input element.
 //!
-//! Drafts, recordings and reports all ask here, and `shapes` does the same for a value. The
-//! decoders use the shorter list in `names`, which is frozen because it affects a run's digest.
+//! Drafts, recordings, decoders and reports all ask here, and `shapes` does the same for a value.
+//! A whole name is looked up in the vocabularies. The few keywords count anywhere in a text.
 
-use super::names::{Secrecy, field_secrecy};
+use std::ops::Range;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Credential {
@@ -64,6 +64,11 @@ const VOCABULARIES: [Vocabulary; 3] = [
 impl Credential {
     /// Classifies a name such as `user[password2]`, `cardNumber` or `X-Api-Key`.
     pub fn named(name: &str) -> Option<Self> {
+        let is_password = || last_keyword(name) == Secrecy::All;
+        Self::in_vocabulary(name).or_else(|| is_password().then_some(Self::Password))
+    }
+
+    fn in_vocabulary(name: &str) -> Option<Self> {
         if name.len() > NAME_MAX {
             return None;
         }
@@ -72,11 +77,8 @@ impl Credential {
             if let Some(credential) = Self::ending(&words) {
                 return Some(credential);
             }
-            if words.pop_if(|word| QUALIFIERS.split(' ').any(|known| known == word)).is_none() {
-                break;
-            }
+            words.pop_if(|word| QUALIFIERS.split(' ').any(|known| known == word))?;
         }
-        (field_secrecy(name) == Secrecy::All).then_some(Self::Password)
     }
 
     /// Classifies an HTML `<input>` by its `type` and `autocomplete` attributes.
@@ -116,6 +118,119 @@ fn words(name: &str) -> Vec<String> {
         previous = letter;
     }
     spaced.split_whitespace().map(String::from).collect()
+}
+
+/// Which values a name makes secret.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub enum Secrecy {
+    #[default]
+    None,
+    /// Anything but a number: the name of a token or key.
+    Texts,
+    /// The name of a password.
+    All,
+}
+
+impl Secrecy {
+    pub fn covers(self, value: &str) -> bool {
+        self == Self::All || self == Self::Texts && !value.bytes().all(|it| it.is_ascii_digit())
+    }
+}
+
+/// The highest secrecy of any name in a text.
+pub fn secrecy(text: &str) -> Secrecy {
+    keywords(text).map(|it| it.1).max().unwrap_or_default()
+}
+
+/// The secrecy of a name that stands for the secret itself: `db_password`, but not
+/// `password_changed_at` or a sentence about passwords.
+pub fn field_secrecy(name: &str) -> Secrecy {
+    // This also sees values and Redis keys, such as `pin:7`, which name no field.
+    let is_field = name.chars().all(|letter| letter.is_alphanumeric() || "_-.[]".contains(letter));
+    if is_field && Credential::in_vocabulary(name) == Some(Credential::Password) {
+        return Secrecy::All;
+    }
+    last_keyword(name)
+}
+
+/// The secrecy of the keyword that a name ends with.
+fn last_keyword(name: &str) -> Secrecy {
+    const SUFFIXES: [&str; 6] = ["", "confirm", "confirmation", "digest", "hash", "key"];
+    if name.len() > NAME_MAX || name.contains([' ', '/', '=']) {
+        return Secrecy::None;
+    }
+    if name.eq_ignore_ascii_case("pass") {
+        return Secrecy::All;
+    }
+    let is_last = |(range, _): &(Range<usize>, Secrecy)| {
+        let suffix = name[range.end..].trim_matches(|it: char| !it.is_alphabetic());
+        SUFFIXES.iter().any(|it| it.eq_ignore_ascii_case(suffix))
+    };
+    keywords(name).filter(is_last).map(|it| it.1).max().unwrap_or_default()
+}
+
+pub(super) const fn is_word(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || byte == b'_'
+}
+
+/// Finds words such as `password` in any case, also inside longer names. This runs on every log
+/// line and query, so it looks at three bytes before it compares any word.
+pub(super) fn keywords(text: &str) -> impl Iterator<Item = (Range<usize>, Secrecy)> {
+    let (bytes, mut next) = (text.as_bytes(), 0);
+    std::iter::from_fn(move || {
+        while let [a, b, c, ..] = bytes[next..] {
+            let at = next;
+            next += 1;
+            let (words, secrecy): (&[&str], _) = match &[a | 0x20, b | 0x20, c | 0x20] {
+                b"pas" if is_pass(bytes, at) => (&["pass"], Secrecy::All),
+                b"pas" => {
+                    (&["password", "passwd", "passw", "passphrase", "passcode"], Secrecy::All)
+                }
+                b"req" | b"mas" => (&["requirepass", "masterauth"], Secrecy::All),
+                b"pwd" | b"sec" | b"cre" => (&["pwd", "secret", "credential"], Secrecy::All),
+                b"tok" if is_lock_token(&bytes[..at]) => continue,
+                b"tok" | b"aut" | b"coo" => (&["token", "authorization", "cookie"], Secrecy::Texts),
+                b"key" if is_secret_key(&bytes[..at]) => (&["key"], Secrecy::Texts),
+                _ => continue,
+            };
+            if let Some(word) = words.iter().find(|it| strip(&text[at..], it).is_some()) {
+                return Some((at..at + word.len(), secrecy));
+            }
+        }
+        None
+    })
+}
+
+/// Removes a prefix, ignoring case.
+pub(super) fn strip<'a>(text: &'a str, prefix: &str) -> Option<&'a str> {
+    text.split_at_checked(prefix.len())
+        .filter(|it| it.0.eq_ignore_ascii_case(prefix))
+        .map(|it| it.1)
+}
+
+/// Matches `DB_PASS`, `&pass=` and `"pass":`, but not `bypass` or a test runner's `PASS: name`.
+fn is_pass(bytes: &[u8], at: usize) -> bool {
+    match (bytes[..at].last(), bytes.get(at + 4..).unwrap_or_default()) {
+        (_, [next, ..]) if is_word(*next) => false,
+        (Some(b'_' | b'.' | b'-'), _) => true,
+        (before, [b'=', ..] | [b']', b'=', ..] | [b'"' | b'\'', b':', ..]) => {
+            before.is_none_or(|it| !is_word(*it))
+        }
+        _ => bytes[..at].ends_with(b"name=\""),
+    }
+}
+
+/// Matches `lock_token`, which says which worker has a job, but not an account's `unlock_token`.
+fn is_lock_token(before: &[u8]) -> bool {
+    before.strip_suffix(b"lock_").is_some_and(|rest| rest.last().is_none_or(|it| !is_word(*it)))
+}
+
+fn is_secret_key(before: &[u8]) -> bool {
+    let ends_with = |word: &str, gap: usize| {
+        let start = before.len().checked_sub(word.len() + gap);
+        start.is_some_and(|at| before[at..at + word.len()].eq_ignore_ascii_case(word.as_bytes()))
+    };
+    ["api", "access", "private"].iter().any(|it| ends_with(it, 0) || ends_with(it, 1))
 }
 
 #[cfg(test)]

@@ -5,8 +5,7 @@ use std::ops::Range;
 
 use percent_encoding::percent_decode_str;
 
-use super::classify::Credential;
-use super::names::{Secrecy, field_secrecy, is_word, keywords, secrecy, strip};
+use super::classify::{Credential, Secrecy, field_secrecy, is_word, keywords, secrecy, strip};
 
 /// How far a name, or a list of column names, extends from its keyword.
 const NAME_MAX: usize = 1 << 10;

@@ -110,6 +110,8 @@ fn only_the_name_of_a_secret_makes_a_field_secret() {
         ("password_hash", All),
         ("password_changed_at", None),
         ("DB_PASS", All),
+        ("user[senha]", All),
+        ("pin:7", None),
         ("bypass", None),
         ("apiKey", Texts),
         ("idempotency_key", None),
@@ -156,11 +158,9 @@ fn a_declared_secret_is_hidden_in_every_encoding() {
 }
 
 #[test]
-fn reports_hide_more_than_the_digest_of_a_run_sees() {
-    let line = "cvc=123&user%5Bsenha%5D=abc {\"pin\":4321} GET pin:7 pin = $1";
-    let [mut in_report, mut in_run] = [line; 2].map(String::from);
-    Secrets::default().hide(&mut in_report);
-    Secrets::default().hide_in_log(&mut in_run);
-    assert_eq!(in_report, "cvc=***&user%5Bsenha%5D=*** {\"pin\":***} GET pin:7 pin = $1");
-    assert_eq!(in_run, line);
+fn a_run_hides_every_name_that_the_classifier_knows() {
+    let mut name = String::from("cvc=123&user%5Bsenha%5D=abc {\"pin\":4321} GET pin:7 pin = $1");
+    Secrets::default().hide_in_call_name(&mut name);
+    assert_eq!(name, "cvc=***&user%5Bsenha%5D=*** {\"pin\":***} GET pin:7 pin = $1");
+    check("senha=Tulip-77 is Tulip-77", "senha=*** is ***");
 }

@@ -1,7 +1,6 @@
 //! The rule for which environment variables are secret, wherever they are defined.
 
-use super::classify::Credential;
-use super::names::{Secrecy, secrecy};
+use super::classify::{Credential, Secrecy, secrecy};
 use super::shapes::secret_shapes;
 use super::{is_unmistakable, passwords};
 
@@ -30,12 +29,12 @@ const BASE64_MIN: usize = 32;
 
 /// Any kind of key counts in a variable's name, unlike in a field such as `sort_key`.
 pub fn is_secret_name(name: &str) -> bool {
-    is_hidden_in_runs(name) || Credential::named(name).is_some()
+    has_secret_word(name) || Credential::named(name).is_some()
 }
 
-/// The parts of a variable's value that reports redact.
+/// The parts of a variable's value that are secret.
 pub(super) fn secret_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
-    let mut parts = parts_hidden_in_runs(name, value);
+    let mut parts = key_parts(name, value);
     parts.extend(secret_shapes(value).into_iter().map(|range| &value[range]));
     parts.extend(passwords(value).filter(|password| is_unmistakable(password)));
     // `ENABLE_OTP=True` is a setting.
@@ -44,7 +43,7 @@ pub(super) fn secret_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     parts
 }
 
-fn is_hidden_in_runs(name: &str) -> bool {
+fn has_secret_word(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
     let is_key = name.split(['_', '.', '-']).any(|word| {
         SECRET_WORDS.contains(&word)
@@ -56,9 +55,9 @@ fn is_hidden_in_runs(name: &str) -> bool {
         && !SETTINGS.iter().any(|it| words.contains(&format!("_{it}")))
 }
 
-/// The parts that are already redacted during a run, which makes this rule part of its digest. A
-/// program may use only one part of a URL or list.
-pub(super) fn parts_hidden_in_runs<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+/// The value of a key, and its random-looking pieces. A program may use only one part of a URL or
+/// list.
+fn key_parts<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     let has_digit = |it: &str| it.contains(|it: char| it.is_ascii_digit());
     let is_mixed = |it: &str| has_digit(it) && it.contains(char::is_alphabetic);
     let words = value.split(|it: char| !it.is_ascii_alphanumeric());
@@ -68,7 +67,7 @@ pub(super) fn parts_hidden_in_runs<'a>(name: &str, value: &'a str) -> Vec<&'a st
         && value.chars().all(|it| it.is_ascii_alphanumeric() || "+/=".contains(it))
         && value.contains(char::is_uppercase)
         && has_digit(value);
-    if is_hidden_in_runs(name) || is_base64 || !parts.is_empty() && !value.contains(['/', ' ']) {
+    if has_secret_word(name) || is_base64 || !parts.is_empty() && !value.contains(['/', ' ']) {
         let is_password = name.to_ascii_uppercase().split('_').any(|it| PASSWORDS.contains(&it));
         parts.extend(Some(value).filter(|it| is_password || it.len() >= WORD_MIN || is_mixed(it)));
         let pieces = value.split(|it: char| it.is_whitespace() || "/:@?&=,;\"".contains(it));

@@ -67,7 +67,7 @@ impl World<'_> {
             return;
         }
         self.record.secrets.learn(&text);
-        self.record.secrets.hide_in_log(&mut text);
+        self.record.secrets.hide(&mut text);
         let log = self.record.logs.entry(host).or_default();
         log.push(&text);
         if program.role == Role::Machine {
