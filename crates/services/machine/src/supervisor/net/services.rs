@@ -23,11 +23,7 @@ pub(crate) struct Services {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Service {
-    Netlink {
-        port: u32,
-    },
-    /// On a machine without a name server, a real UDP socket that is connected to the DNS port.
-    Dns,
+    Netlink { port: u32 },
     Udp(UdpSocket),
 }
 

@@ -13,7 +13,7 @@ use super::{paths, udp};
 use crate::supervisor::abi::{SUN_PATH, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::net::{Family, Service, SocketId, SocketState, dns};
+use crate::supervisor::net::{Family, SocketId, SocketState};
 use crate::supervisor::tracee::Call;
 
 pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
@@ -25,13 +25,8 @@ pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
         return udp::connect(kernel, call, &file, socket);
     }
     match ipv4_address(call, call.args[1])? {
-        // Let the program send its query, so that the warning can name the host.
-        Some(to) if to.port() == dns::PORT => {
-            kernel.services.set(&file, Service::Dns);
-            return Ok(Outcome::SUCCESS);
-        }
-        // `getaddrinfo` connects UDP sockets to local addresses only to sort them.
-        Some(to) if kernel.network.is_local(*to.ip()) && to.port() != dns::PORT => {}
+        // Such a datagram socket is neither TCP nor UDP, as the one of `ping`.
+        Some(to) if kernel.network.is_local(*to.ip()) => {}
         Some(_) => warn_if_udp(kernel, call, call.args[1])?,
         None if kernel.services.find(&file).is_some() => return Ok(Outcome::SUCCESS),
         None => connect_unix(kernel, call)?,

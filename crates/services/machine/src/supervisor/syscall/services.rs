@@ -21,7 +21,6 @@ pub(super) fn send(
 ) -> Result {
     let port = match service {
         Service::Netlink { port } => port,
-        Service::Dns => return udp::reject_query(kernel, call, message),
         Service::Udp(socket) => return udp::send(kernel, call, file, socket, destination, message),
     };
     let interfaces = Interface::all(kernel.network.address());

@@ -83,7 +83,7 @@ pub(super) fn send(
 }
 
 /// Fails as if the name server were down, because the name may well exist in the real world.
-pub(super) fn reject_query(kernel: &mut Kernel, call: &Call, query: &[u8]) -> Result {
+fn reject_query(kernel: &mut Kernel, call: &Call, query: &[u8]) -> Result {
     let name = dns::queried_name(query).unwrap_or_else(|| "an invalid name".into());
     let lookup = format!("a DNS lookup of {name}");
     kernel

@@ -12,7 +12,7 @@ use super::{files, services, sockets};
 use crate::supervisor::abi::{Iovec, MSG_LEN, Msghdr, int, size};
 use crate::supervisor::descriptor::{Descriptor, readiness};
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::net::{Service, SocketId};
+use crate::supervisor::net::SocketId;
 use crate::supervisor::tracee::Call;
 
 /// The most bytes that the supervisor copies at once.
@@ -98,9 +98,6 @@ pub(super) fn sendmsg(kernel: &mut Kernel, call: &mut Call) -> Result {
 pub(super) fn sendmmsg(kernel: &mut Kernel, call: &mut Call) -> Result {
     if let Some(fd) = kernel.threads.duplicate(call.pid, int(call.args[0]))? {
         let file = Descriptor::new(fd)?;
-        if kernel.services.find(&file) == Some(Service::Dns) {
-            send_to_service(kernel, call, &file, Source::Message, 0)?;
-        }
         if int(call.args[2]) != 0
             && let Some(Outcome::Return(length)) = send_udp(kernel, call, &file, Source::Message)?
         {
