@@ -66,7 +66,7 @@ fn guesses(system: &System, result: &RunResult) -> Vec<Recipe> {
     }));
     candidates.shared_sort_by_key(|(name, (class, _))| {
         let shared = name.bytes().zip(saved_name.bytes()).take_while(|(a, b)| a == b).count();
-        (Reverse(shared), Reverse(importance(*class)))
+        (Reverse(shared), Reverse(class.importance()))
     });
 
     let recipes = candidates.into_iter().rev().map(|(name, (_, count))| {
@@ -82,13 +82,4 @@ fn guesses(system: &System, result: &RunResult) -> Vec<Recipe> {
 /// The `app → db` in `app → db: INSERT charges`.
 fn link(name: &str) -> Option<&str> {
     name.split_once(": ").map(|(link, _)| link)
-}
-
-/// Most bugs need a fault at a write.
-const fn importance(class: CallClass) -> u8 {
-    match class {
-        CallClass::Write => 2,
-        CallClass::Housekeeping | CallClass::Control => 0,
-        _ => 1,
-    }
 }
