@@ -118,8 +118,7 @@ class Experiment:
         orders = {"machine": None, "always_succeeded": True, "is_steady": True}
         recipe = {
             "format": "splitbrain-system-recipe",
-            "version": 3,
-            "revision": 2,
+            "version": 10,
             "file": "compare.toml",
             "seed": 2,
             "stalls": False,

@@ -88,7 +88,7 @@ fn an_earlier_regression_test_never_passes_without_its_fault() {
 fn replaying_a_run_that_never_failed_says_so() {
     let here = retrying_client("passed");
     check(&here, "sim system.toml --seed 0", 0, &[]);
-    check(&here, "replay", 0, &["this run passed when it was saved"]);
+    check(&here, "replay", 0, &["this run passed when it was saved", "identical"]);
     let (status, text) = with_input(&here, "replay run.json", "");
     assert!(status == 1 && !text.contains("passed when it was saved"), "{text}");
 }

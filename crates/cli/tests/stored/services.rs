@@ -11,7 +11,8 @@ const DUPLICATE: &str = "ONCE-DUPLICATE";
 #[test]
 fn a_failing_run_finds_its_bug_until_it_is_fixed() {
     for_each_release("wallet", "wallet", |wallet| {
-        check(wallet, "replay 1 --trust", 1, DUPLICATE);
+        let output = check(wallet, "replay 1 --trust", 1, DUPLICATE);
+        assert!(output.contains("an earlier splitbrain"), "{output}");
 
         fix(wallet);
         check(wallet, "replay 1 --trust", 0, "");
