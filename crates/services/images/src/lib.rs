@@ -7,6 +7,7 @@
 //! `compose` describes the services, and `store` gets an `image` for each. It asks the `engine` for
 //! an `archive`, whose layers `unpack` flattens.
 
+#![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(clippy::disallowed_methods, reason = "this crate runs programs and keeps a cache")]
 
 mod archive;

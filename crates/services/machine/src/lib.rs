@@ -12,6 +12,7 @@
 //! This crate requires Linux on x86-64 or aarch64, and is neither a sandbox nor a public API.
 //! Read `wire.rs`, `machine.rs` and `supervisor.rs` first, then `subject.rs` and `cluster.rs`.
 
+#![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(
     clippy::disallowed_methods,
     reason = "this crate works with real processes, threads and environment variables"

@@ -10,6 +10,7 @@
 //! of the result, which is written as a `document`. `client` adds a request list. Nothing here is a
 //! public API.
 
+#![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(
     clippy::disallowed_methods,
     reason = "recording a visit needs sockets, clocks and threads"

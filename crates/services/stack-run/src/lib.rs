@@ -8,6 +8,7 @@
 //! and stubs that run inside splitbrain, and `runner` sets a system up for many runs. All text
 //! leaves through `output`. Nothing here is a public API.
 
+#![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(
     clippy::disallowed_methods,
     reason = "this crate is a border to the real world: processes, sockets, clocks, threads"

@@ -9,6 +9,7 @@
 //! one, and `splitbrain-stack-model` has the types that both share. To follow a test from start to
 //! finish, read `pipeline`, `search`, `evidence` and `report`. Nothing here is a public API.
 
+#![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(
     clippy::disallowed_methods,
     reason = "this crate is a border to the real world: processes, sockets, clocks, threads"

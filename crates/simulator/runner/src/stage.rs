@@ -226,8 +226,7 @@ fn timed(
     staging: Staging<'_>,
     meters: &[String],
 ) -> Result<(Value, Vec<u8>)> {
-    let Staged { recipe, mut run, found_at } = staged(subject, recipe, staging)?;
-    let measures = run.measures.take();
+    let Staged { recipe, run, found_at } = staged(subject, recipe, staging)?;
     let trace = run.trace.as_ref().ok_or("the run has no trace")?;
     let last = trace.events.last().map_or(Time::ZERO, |event| event.at);
     let Config { links, duration, nodes, .. } = &recipe.config;
@@ -240,7 +239,7 @@ fn timed(
         "has_clocks": true,
         "parts": recipe.deployment.as_ref().map(|it| measured::parts(it, *nodes)),
     });
-    if let Some(measures) = &measures {
+    if let Some(measures) = &run.measures {
         let limits = recipe.deployment.iter().flat_map(|deployment| &deployment.limits);
         header["end"] = json!(Time::ZERO + *duration);
         header["found_at"] = json!(found_at);

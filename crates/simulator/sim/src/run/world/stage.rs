@@ -47,7 +47,7 @@ pub struct Staging<'a> {
 pub struct Staged {
     /// The recipe with the moves.
     pub recipe: Recipe,
-    /// The run, with its trace.
+    /// The run, with its trace. It has measures only under a load.
     pub run: Run,
     /// Under a load, the time of the first finding, if it has one.
     pub found_at: Option<Time>,
@@ -71,17 +71,17 @@ pub fn staged(
     }
     check(subject, &recipe)?;
     let played = |cluster| play(cluster, &recipe, staging, has_load);
-    let (run, measures, found_at) = super::with_cluster(subject, &recipe, played)?;
+    let (run, found_at) = super::with_cluster(subject, &recipe, played)?;
     Ok(Staged { recipe, run, found_at })
 }
 
-/// The run with the reader's moves, its measures, and the time of its first finding.
+/// The run with the reader's moves, and the time of its first finding.
 fn play(
     mut cluster: Box<dyn crate::Cluster>,
     recipe: &Recipe,
     staging: Staging<'_>,
     has_load: bool,
-) -> (Run, Option<Measures>, Option<Time>) {
+) -> (Run, Option<Time>) {
     cluster.trust_handlers();
     if let Some(majority) = staging.majority {
         cluster.set_majority(majority);
@@ -117,7 +117,8 @@ fn play(
             finding.events.clear();
         }
     }
-    (run, measures.filter(|_| has_load), found_at.map(Time::from_nanos))
+    run.measures.take_if(|_| !has_load);
+    (run, found_at.map(Time::from_nanos))
 }
 
 /// Adds a move to the recipe, if it is a fault or an operation.
