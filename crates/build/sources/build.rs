@@ -9,8 +9,9 @@ use std::{fs, io};
 const ROOT: &str = "../../..";
 
 /// The packages that are built elsewhere. Their tests and examples are left out.
-const LIBRARY: [&str; 9] = [
+const LIBRARY: [&str; 10] = [
     "base/core",
+    "base/term",
     "checking/checkers",
     "simulator/explore",
     "simulator/report",
@@ -21,7 +22,7 @@ const LIBRARY: [&str; 9] = [
     "teaching/store-runtime",
 ];
 /// The packages with which some nodes are linked, too.
-const LINKED: [&str; 4] = ["base/process", "base/term", "servers/maelstrom", "simulator/queue"];
+const LINKED: [&str; 3] = ["base/process", "servers/maelstrom", "simulator/queue"];
 /// The packages of single topics, and the one whose Raft is given in an exercise.
 const TOPICS: [&str; 2] = ["simulator/algorithms", "topics"];
 const OTHERS: [&str; 14] = [

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::{CommandFactory, Parser, Subcommand};
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_course::commands;
 use splitbrain_runner::{campaign, compare, explore, replay, sim};
+use splitbrain_term::text::wrapped;
 
 use crate::options;
 use crate::options::table::Words;

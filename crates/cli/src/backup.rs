@@ -3,10 +3,10 @@
 use std::io::{ErrorKind, IsTerminal as _};
 
 use anyhow::Result;
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
-use splitbrain_search::{write_err, write_out};
 use splitbrain_serve::{Contents, Source, back_up, check_backup};
+use splitbrain_term::text::plural;
+use splitbrain_term::{write_err, write_out};
 
 use crate::credentials::password;
 use crate::options::backup::Backup;

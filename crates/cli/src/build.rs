@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use splitbrain_builder::Program;
 use splitbrain_runner::outputs::{self, Kind};
-use splitbrain_search::write_out;
+use splitbrain_term::write_out;
 
 use crate::{catalog, compiled};
 

@@ -2,8 +2,8 @@
 
 use anyhow::{Result, anyhow, bail};
 use splitbrain_builder::{Kind, Node};
-use splitbrain_runner::{columns, nearest};
-use splitbrain_search::write_out;
+use splitbrain_runner::columns;
+use splitbrain_term::{nearest, write_out};
 
 /// The headings in the list of all built-in nodes.
 const NODES: &str = "Nodes, with their workloads:\n\n";

@@ -10,15 +10,15 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use splitbrain_checkers::Judge;
 use splitbrain_checkers::consistency::Model;
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::workload::Workload as _;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{History, Injection, Time, Validity};
-use splitbrain_search::{Session, runs, write_err};
+use splitbrain_search::{Session, runs};
 use splitbrain_serve::chaos::{
     Action, News, Options, Program, Progress, draw_faults, draw_power_cuts, test,
 };
-use splitbrain_term::Interrupt;
+use splitbrain_term::text::plural;
+use splitbrain_term::{Interrupt, write_err};
 
 use crate::options::chaos::Chaos;
 use crate::workload::{Visit, visit};

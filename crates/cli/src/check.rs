@@ -16,10 +16,10 @@ use splitbrain_histories::format::{Caveats, Nemesis};
 use splitbrain_histories::object::{
     Fact, OBJECTS, Object, Question, guess, judge_guessed, symptom,
 };
-use splitbrain_histories::show::visible::{count, wrapped};
 use splitbrain_histories::{Budget, FileError, Format, Value};
-use splitbrain_runner::{COULD_NOT_RUN, columns, nearest};
-use splitbrain_search::{write_err, write_out};
+use splitbrain_runner::{COULD_NOT_RUN, columns};
+use splitbrain_term::text::{count, wrapped};
+use splitbrain_term::{nearest, write_err, write_out};
 
 use crate::options::check::{Check, Reading};
 use read::{Held, Keep, Stopped, Whole, history_in, read, read_for_judge};

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result};
 use splitbrain_builder::{Node, Program};
-use splitbrain_search::{Session, write_err};
-use splitbrain_term::Interrupt;
+use splitbrain_search::Session;
+use splitbrain_term::{Interrupt, write_err};
 
 const FIRST_TIME: &str =
     "Compiling this node's library (first use only; up to two minutes on two cores).\n";

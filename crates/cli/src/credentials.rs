@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::os::unix::fs::DirBuilderExt as _;
 
 use anyhow::{Context as _, Result, ensure};
-use splitbrain_search::write_out;
 use splitbrain_serve::{Role, add_user, has_users, make_certificates};
+use splitbrain_term::write_out;
 
 use crate::options::credentials::Credentials;
 

@@ -9,10 +9,10 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use splitbrain_core::Validity;
 use splitbrain_demo::Cast;
-use splitbrain_runner::{COULD_NOT_RUN, nearest};
-use splitbrain_search::{Session, runs, write_out};
+use splitbrain_runner::COULD_NOT_RUN;
+use splitbrain_search::{Session, runs};
 use splitbrain_sim::Subject;
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, nearest, write_out};
 use splitbrain_viewer::show;
 
 use crate::lab::LAB;

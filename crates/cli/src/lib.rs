@@ -73,8 +73,8 @@ use std::process::ExitCode;
 use anyhow::{Result, bail};
 use clap::FromArgMatches;
 use splitbrain_course::commands as course;
-use splitbrain_runner::{COULD_NOT_RUN, nearest};
-use splitbrain_search::{write_err, write_out};
+use splitbrain_runner::COULD_NOT_RUN;
+use splitbrain_term::{nearest, write_err, write_out};
 
 use args::{Cli, Command};
 use lab::LAB;

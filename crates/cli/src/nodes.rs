@@ -7,13 +7,12 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use splitbrain_builder::{Kind, Node, Sources, Speed};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_explore::Bounds;
 use splitbrain_runner::campaign::Queue;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::{Command, Program, Settings, Typed};
-use splitbrain_search::write_out;
-use splitbrain_term::Interrupt;
+use splitbrain_term::text::plural;
+use splitbrain_term::{Interrupt, write_out};
 
 use crate::{catalog, compiled, linked};
 

@@ -8,9 +8,9 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use console::Term;
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_runner::columns::COLUMNS;
-use splitbrain_search::write_out;
+use splitbrain_term::text::wrapped;
+use splitbrain_term::write_out;
 
 /// Prints a text, page by page if it does not fit on the terminal.
 pub(crate) fn print(text: &str) -> std::io::Result<()> {

@@ -4,13 +4,13 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use splitbrain_checkers::show::visible::{clock, count, plural, shown, wrapped};
 use splitbrain_core::account::{Account, Errors};
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::{Described, Finding, OperationId, Validity, Verdict, remark};
 use splitbrain_maelstrom::effect::Effect;
 use splitbrain_maelstrom::host::Traceback;
 use splitbrain_report::Step;
+use splitbrain_term::text::{clock, count, plural, shown, wrapped};
 
 /// The width of a line of the verdict, without its indentation.
 const COLUMNS: usize = 78;

@@ -54,7 +54,7 @@ fn wrong_file(words: &[String]) -> Option<String> {
 /// `init` takes any name without `.toml` for a new lab, which has over a thousand files.
 pub(crate) fn reject_misspelled_system_file(lab: &Path) -> anyhow::Result<()> {
     let name = lab.file_name().unwrap_or_default().to_string_lossy();
-    let is_similar = splitbrain_runner::nearest(&name, ["system.toml"]).is_some();
+    let is_similar = splitbrain_term::nearest(&name, ["system.toml"]).is_some();
     let looks_like_file = lab.extension().is_some() && !lab.is_dir();
     anyhow::ensure!(
         !(is_similar && looks_like_file),

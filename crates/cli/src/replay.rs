@@ -5,7 +5,6 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_course::commands::{self as course, Consent};
 use splitbrain_report::{
     Evidence, all_shapes, same_as_text, transcript, whole_story, with_lies_marked,
@@ -14,8 +13,10 @@ use splitbrain_run_files::kept::{Kept, about_from_verdict, is_of_a_program};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_runner::replay::{Replay, Saved};
 use splitbrain_runner::{Command, explore, read_recipe};
-use splitbrain_search::{Session, write_out};
+use splitbrain_search::Session;
 use splitbrain_sim::Recipe;
+use splitbrain_term::text::wrapped;
+use splitbrain_term::write_out;
 
 use crate::nodes::{self, Job};
 use crate::options::replay::SystemReplay;

@@ -13,11 +13,10 @@ use splitbrain_core::NodeId;
 use splitbrain_course::commands as course;
 use splitbrain_course::folder::Folder;
 use splitbrain_maelstrom::guest::SLOWDOWN;
-use splitbrain_search::write_out;
 use splitbrain_serve::{
     Address, Begin, Clocks, Cluster, Members, Protection, Protocol, Reach, Settings, TestDisk,
 };
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, write_out};
 
 use crate::nodes;
 use crate::options::serve::{DATA, PORT, Serve};

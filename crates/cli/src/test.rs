@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::account::Account;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::Sizes;
@@ -18,7 +17,9 @@ use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity, quantity};
 use splitbrain_maelstrom::effect::Effect;
 use splitbrain_maelstrom::{Interrupt, Log, Refusals, Report, TestOptions, TestRun};
 use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Page, Requests, Screen, Step};
-use splitbrain_search::{Keep, Session, runs, write_err, write_out};
+use splitbrain_search::{Keep, Session, runs};
+use splitbrain_term::text::shown;
+use splitbrain_term::{write_err, write_out};
 
 use crate::options::test::Stray;
 use crate::options::test::Test;

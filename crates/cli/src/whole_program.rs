@@ -9,7 +9,7 @@ use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_builder::workspace;
-use splitbrain_search::write_err;
+use splitbrain_term::write_err;
 
 use crate::compiled;
 

@@ -6,7 +6,7 @@ use splitbrain_core::workload::{
     Workload, bank, broadcast, cache, chat, contracts, dht, echo, g_counter, g_set, kafka, ledger,
     lin_kv, pn_counter, service, txn_list_append, txn_rw_register, unique_ids,
 };
-use splitbrain_runner::nearest;
+use splitbrain_term::nearest;
 
 /// An action for a workload of which only the name is known.
 pub(crate) trait Visit {

@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 
 use splitbrain_checkers::show::place::escaped;
 use splitbrain_checkers::show::theme;
-use splitbrain_runner::nearest;
+use splitbrain_term::nearest;
 
 use crate::{guide, manual, markdown};
 

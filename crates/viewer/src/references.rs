@@ -10,9 +10,9 @@ use std::path::Path;
 
 use splitbrain_builder::Sources;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_run_files::kept::Kept;
 use splitbrain_run_files::picture;
+use splitbrain_term::text::shown;
 
 use crate::pages::document;
 use crate::server::{Answer, DATA};

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use anyhow::{Context, Result};
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_run_files::kept::{Kept, is_of_a_program};
+use splitbrain_term::text::shown;
 
 use crate::lab::Lab;
 

@@ -9,9 +9,10 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_run_files::kept::{self, Kept};
-use splitbrain_search::{runs, write_out};
+use splitbrain_search::runs;
+use splitbrain_term::text::shown;
+use splitbrain_term::write_out;
 
 use crate::lab::Lab;
 use crate::pages::{self, document};

@@ -25,7 +25,7 @@ mod stories;
 use std::process::ExitCode;
 
 use splitbrain_core::caught;
-use splitbrain_search::write_out;
+use splitbrain_term::write_out;
 
 pub use job::{Built, Job, Outcome, Trial};
 pub use node::{Make, number};

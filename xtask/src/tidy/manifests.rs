@@ -13,15 +13,15 @@ use crate::tree::Tree;
 const ARROWS: [(&str, &[&str]); 48] = [
     ("core", &[]),
     ("algorithms", &["core"]),
-    ("checkers", &["core"]),
+    ("checkers", &["core", "term"]),
     ("histories", &["core", "checkers"]),
-    ("histories/units", &["core"]),
+    ("histories/units", &["core", "term"]),
     ("sim", &["core"]),
     ("explore", &["core"]),
     ("scaling", &["core", "sim"]),
-    ("report", &["core", "sim", "explore", "checkers"]),
-    ("search", &["core", "sim", "explore", "checkers", "report"]),
-    ("runner", &["core", "sim", "explore", "checkers", "report", "search"]),
+    ("report", &["core", "sim", "explore", "checkers", "term"]),
+    ("search", &["core", "sim", "explore", "checkers", "report", "term"]),
+    ("runner", &["core", "sim", "explore", "checkers", "report", "search", "term"]),
     (
         "splitbrain",
         &[
@@ -34,6 +34,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "runner",
             "store-runtime",
             "libc-shim",
+            "term",
         ],
     ),
     ("store-runtime", &["core"]),
@@ -41,14 +42,17 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ("computing", TOPIC),
     ("network", TOPIC),
     ("replicas", TOPIC),
-    ("systems", &["algorithms", "core", "checkers", "report", "search", "sim", "splitbrain"]),
+    (
+        "systems",
+        &["algorithms", "core", "checkers", "report", "search", "sim", "splitbrain", "term"],
+    ),
     ("libc-shim", &["core"]),
     ("appendices", &[]),
     ("sources", &["appendices"]),
     ("process", &[]),
     ("proxy", &["process"]),
-    ("builder", &["process", "sources"]),
-    ("run-files", &["core", "checkers", "report", "search", "runner", "sim"]),
+    ("builder", &["process", "sources", "term"]),
+    ("run-files", &["core", "checkers", "report", "search", "runner", "sim", "term"]),
     (
         "course",
         &[
@@ -80,10 +84,11 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "runner",
             "sim",
             "sources",
+            "term",
         ],
     ),
-    ("demo", &["algorithms", "core", "report", "search", "sim"]),
-    ("term", &[]),
+    ("demo", &["algorithms", "core", "report", "search", "sim", "term"]),
+    ("term", &["core"]),
     ("sandbox", &[]),
     (
         "node-deps",
@@ -103,8 +108,8 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ),
     ("maelstrom", &["core", "sim", "checkers", "term", "process"]),
     ("machine", &["core", "maelstrom", "sim"]),
-    ("images", &[]),
-    ("stack-model", &["histories", "core", "images", "machine", "proxy", "runner"]),
+    ("images", &["core"]),
+    ("stack-model", &["histories", "core", "images", "machine", "proxy", "term"]),
     (
         "stack-run",
         &[
@@ -117,11 +122,22 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "proxy",
             "runner",
             "stack-model",
+            "term",
         ],
     ),
     (
         "stack",
-        &["histories", "core", "report", "search", "machine", "runner", "stack-model", "stack-run"],
+        &[
+            "histories",
+            "core",
+            "report",
+            "search",
+            "machine",
+            "runner",
+            "stack-model",
+            "stack-run",
+            "term",
+        ],
     ),
     (
         "stack-init",
@@ -136,6 +152,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "stack",
             "stack-model",
             "stack-run",
+            "term",
         ],
     ),
     ("gateway", &["core", "term", "checkers", "report", "search", "process", "sim"]),
@@ -172,7 +189,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "viewer",
         ],
     ),
-    ("trials", &["core", "explore", "report", "search", "runner", "sim"]),
+    ("trials", &["core", "explore", "report", "search", "runner", "sim", "term"]),
     ("site", &["builder", "viewer"]),
     ("xtask", &["appendices", "term", "process"]),
     (
@@ -182,7 +199,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
 ];
 
 /// What the package of a topic may use.
-const TOPIC: &[&str] = &["core", "checkers", "report", "search", "sim", "splitbrain"];
+const TOPIC: &[&str] = &["core", "checkers", "report", "search", "sim", "splitbrain", "term"];
 
 /// Our crates that a crate may use only in its tests.
 const TEST_ARROWS: [(&str, &[&str]); 10] = [
@@ -216,7 +233,8 @@ const TEST_ARROWS: [(&str, &[&str]); 10] = [
 
 /// The crates that learners link to their programs, and the only foreign packages that these crates
 /// may use.
-const LIGHT: [&str; 15] = [
+const LIGHT: [&str; 16] = [
+    "term",
     "store-runtime",
     "bitcoin",
     "computing",
@@ -234,13 +252,17 @@ const LIGHT: [&str; 15] = [
     "splitbrain",
 ];
 const LIGHT_DEPENDENCIES: [&str; 3] = ["litemap", "serde", "serde_json"];
-/// Packages that a single topic crate or an optional feature may also use.
-const TOPIC_DEPENDENCIES: [(&str, &str); 4] = [
-    ("bitcoin", "sha2"),
-    ("splitbrain", "log"),
-    ("splitbrain", "tokio"),
-    ("splitbrain", "tracing-core"),
+/// Small packages that one of these crates may also use. Each one slows down a learner's first
+/// build, so measure a new one with `cargo xtask budget`.
+const OWN_DEPENDENCIES: [(&str, &[&str]); 5] = [
+    ("bitcoin", &["hex", "sha2"]),
+    ("core", &["humantime"]),
+    ("report", &["crc32fast"]),
+    ("term", &["console", "libc", "signal-hook", "strsim", "textwrap", "unicode-width"]),
+    ("splitbrain", &["log", "tokio", "tracing-core"]),
 ];
+/// The package that their tests may use, too.
+const LIGHT_TEST_DEPENDENCY: &str = "tempfile";
 
 const PUBLIC_INDEX: &str = "\"registry+https://github.com/rust-lang/crates.io-index\"";
 
@@ -322,7 +344,8 @@ fn heavy_dependencies(name: &str, file: &str, text: &str) -> Vec<Complaint> {
     for entry in entries(text).into_iter().filter(is_dependency) {
         let dependency = entry.key.trim_end_matches(".workspace");
         let is_allowed = LIGHT_DEPENDENCIES.contains(&dependency)
-            || TOPIC_DEPENDENCIES.contains(&(name, dependency));
+            || lookup(&OWN_DEPENDENCIES, name).is_some_and(|own| own.contains(&dependency))
+            || entry.section == "dev-dependencies" && dependency == LIGHT_TEST_DEPENDENCY;
         if ours(dependency).is_none() && !is_allowed {
             let what = format!("learners compile {name}: it may not use {dependency}");
             complaints.push(Complaint::new(file, entry.line, what));
@@ -434,6 +457,8 @@ mod tests {
         assert_eq!(check("[dependencies]\nserde = { workspace = true }"), 0);
         assert_eq!(check("[dependencies]\nclap = { workspace = true }"), 1);
         assert_eq!(check("[dev-dependencies]\nclap = { workspace = true }"), 1);
+        assert_eq!(check("[dependencies]\ntempfile = { workspace = true }"), 1);
+        assert_eq!(check("[dev-dependencies]\ntempfile = { workspace = true }"), 0);
         assert_eq!(check("[workspace.dependencies]\nclap = \"4\""), 0);
     }
 

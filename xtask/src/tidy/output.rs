@@ -5,7 +5,7 @@ use anyhow::Result;
 use super::Complaint;
 use crate::tree::Tree;
 
-const BYPASSES: [&str; 9] = [
+const BYPASSES: [&str; 10] = [
     "File::create",
     "OpenOptions",
     "eprint",
@@ -14,7 +14,8 @@ const BYPASSES: [&str; 9] = [
     "io::stdout()",
     "print!",
     "println!",
-    "splitbrain_search::write_",
+    "splitbrain_term::show_status",
+    "splitbrain_term::write_",
 ];
 
 /// The files that may bypass it, by the start of their paths.
@@ -54,7 +55,8 @@ pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {
 }
 
 fn bypasses(line: &str) -> bool {
-    let is_import = line.starts_with("use splitbrain_search::{") && line.contains("write_");
+    let is_import = line.starts_with("use splitbrain_term::{")
+        && ["write_", "show_status"].iter().any(|name| line.contains(name));
     is_import || BYPASSES.iter().any(|call| line.contains(call) && !line.contains("is_terminal"))
 }
 
@@ -64,7 +66,7 @@ mod tests {
 
     #[test]
     fn only_writing_is_a_bypass() {
-        assert!(bypasses("use splitbrain_search::{Session, write_out};"));
+        assert!(bypasses("use splitbrain_term::{nearest, write_out};"));
         assert!(bypasses("    fs::write(path, text)?;"));
         assert!(!bypasses("    let is_watched = io::stdout().is_terminal();"));
     }

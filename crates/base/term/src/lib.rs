@@ -1,72 +1,25 @@
-//! Handles Ctrl-C, so that an interrupted test can report its results so far.
+//! Text for people: fits it to a terminal, prints it, and reads it from their files.
+//!
+//! Learners compile this crate, and so does the guide's WebAssembly module. Whatever needs the C
+//! library is behind the `tty` feature.
+//!
+//! This crate is internal. Read `text.rs` first, then `output.rs` and `file.rs`.
 
-use std::io::{self, Write as _};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
-use std::time::Duration;
+pub mod text;
 
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-use signal_hook::flag;
+mod file;
+mod nearest;
+mod output;
 
-/// A request to end the run early. All clones share one flag.
-#[derive(Clone, Debug, Default)]
-pub struct Interrupt(Arc<AtomicBool>);
+#[cfg(feature = "tty")]
+mod interrupt;
+#[cfg(feature = "tty")]
+mod size;
 
-impl Interrupt {
-    /// Returns an interrupt that Ctrl-C, SIGTERM and SIGHUP set from now on. A second signal ends
-    /// the program immediately, with the usual exit status for that signal. The nodes end in this
-    /// case, too.
-    ///
-    /// # Errors
-    /// When the operating system refuses the signal handlers.
-    pub fn on_signals() -> io::Result<Self> {
-        let interrupt = Self::default();
-        for signal in [SIGINT, SIGTERM, SIGHUP] {
-            // The order matters: the first signal must find the flag unset, and only then set it.
-            flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(&interrupt.0))?;
-            flag::register(signal, Arc::clone(&interrupt.0))?;
-        }
-        Ok(interrupt)
-    }
-
-    /// The flag of [`on_signals`](Self::on_signals), for a program that only computes. If it has
-    /// not ended soon after the signal, it is in one long step, and ends with the status of an
-    /// unknown verdict.
-    ///
-    /// # Errors
-    /// When the operating system refuses the signal handlers, or a thread.
-    #[expect(clippy::disallowed_methods, reason = "the thread only ends the program")]
-    pub fn for_this_command() -> io::Result<&'static AtomicBool> {
-        const GRACE: Duration = Duration::from_millis(1_500);
-        let flag = Box::leak(Box::new(Self::on_signals()?)).flag();
-        // A campaign gets the time to save its results, and to hand back its seeds.
-        if std::env::args_os().nth(1).is_some_and(|command| command == "campaign") {
-            return Ok(flag);
-        }
-        thread::Builder::new().spawn(|| {
-            while !flag.load(Ordering::Relaxed) {
-                thread::sleep(GRACE / 30);
-            }
-            thread::sleep(GRACE);
-            _ = io::stderr().write_all(b"\ninterrupted during a long run; no verdict\n");
-            std::process::exit(2);
-        })?;
-        Ok(flag)
-    }
-
-    /// Requests the end of the run.
-    pub fn set(&self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-
-    /// The flag itself, for code that checks it elsewhere.
-    pub fn flag(&self) -> &AtomicBool {
-        &self.0
-    }
-
-    /// Whether the end of the run was requested.
-    pub fn is_set(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
-    }
-}
+pub use file::{decode, decode_lossy, read_file};
+#[cfg(feature = "tty")]
+pub use interrupt::Interrupt;
+pub use nearest::nearest;
+pub use output::{CLEAR_LINE, clear_status, show_status, write_err, write_out};
+#[cfg(feature = "tty")]
+pub use size::{terminal_columns, terminal_rows};

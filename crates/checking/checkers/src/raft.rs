@@ -20,8 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::consensus::{At, Observer, Status};
 use splitbrain_core::{Finding, NodeId, SharedSort, Time, ms};
+use splitbrain_term::text::listed;
 
-use crate::show::visible::listed;
 use log::Log;
 
 /// How long a run goes on after a cause, so that its harm can show.

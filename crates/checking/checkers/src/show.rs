@@ -19,7 +19,6 @@ mod page;
 pub mod place;
 pub mod sheet;
 pub mod theme;
-pub mod visible;
 
 use std::collections::BTreeSet;
 

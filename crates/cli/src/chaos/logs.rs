@@ -3,10 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{Finding, Time};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_serve::chaos::Observed;
+use splitbrain_term::text::shown;
 
 /// The folder of the logs, in that of a run.
 pub(super) const FOLDER: &str = "server-logs";

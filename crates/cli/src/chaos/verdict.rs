@@ -10,8 +10,9 @@ use splitbrain_core::evidence::Successes;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::{Described, End, History, SharedSort, Validity, Verdict};
 use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Page, Requests, Screen, Step};
-use splitbrain_search::{Keep, Session, runs, write_err, write_out};
+use splitbrain_search::{Keep, Session, runs};
 use splitbrain_serve::chaos::{Observed, Tested};
+use splitbrain_term::{write_err, write_out};
 
 use super::logs;
 use super::subject::Subject;

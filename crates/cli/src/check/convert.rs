@@ -8,9 +8,10 @@ use splitbrain_core::Validity;
 use splitbrain_histories::Format;
 use splitbrain_histories::format::{Caveats, write};
 use splitbrain_histories::object::{Object, guess, losses};
-use splitbrain_histories::show::visible::wrapped;
 use splitbrain_runner::columns::COLUMNS;
-use splitbrain_search::{runs, write_err};
+use splitbrain_search::runs;
+use splitbrain_term::text::wrapped;
+use splitbrain_term::write_err;
 
 use super::caveats::{assumed, begins_empty, fields, out_of_order};
 use super::read::{Keep, Stopped, Whole, history_in, read};

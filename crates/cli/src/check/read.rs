@@ -16,9 +16,9 @@ use splitbrain_histories::format::{
 };
 use splitbrain_histories::object::{Fact, Object, Question, Stream, shown};
 use splitbrain_histories::show::Shown;
-use splitbrain_histories::show::visible::count;
 use splitbrain_histories::{FileError, Format, Limits, Record, Records};
-use splitbrain_search::write_err;
+use splitbrain_term::text::count;
+use splitbrain_term::write_err;
 
 use crate::options::check::Reading;
 

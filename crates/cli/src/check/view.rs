@@ -11,12 +11,12 @@ use splitbrain_core::{
 use splitbrain_histories::format::Nemesis;
 use splitbrain_histories::object::{Object, in_words};
 use splitbrain_histories::record::Moment;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_histories::{Record, Value};
 use splitbrain_report::trace_file::{About, Timing};
 use splitbrain_report::{Evidence, StoryLine};
 use splitbrain_run_files::kept::Kept;
-use splitbrain_search::write_out;
+use splitbrain_term::text::shown;
+use splitbrain_term::write_out;
 
 use super::judged;
 use super::read::{Keep, history_in, read};

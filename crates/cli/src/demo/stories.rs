@@ -9,7 +9,8 @@ use splitbrain_explore::Scenario;
 use splitbrain_report::Colour;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::play::Told;
-use splitbrain_search::{Session, write_out};
+use splitbrain_search::Session;
+use splitbrain_term::write_out;
 
 use crate::lab::LAB;
 use crate::nodes::{self, Job};

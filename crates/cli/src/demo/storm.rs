@@ -7,11 +7,12 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_report::chart::Chart;
 use splitbrain_runner::Program;
 use splitbrain_runner::columns::entry;
-use splitbrain_search::{Session, write_out};
+use splitbrain_search::Session;
+use splitbrain_term::text::wrapped;
+use splitbrain_term::write_out;
 use splitbrain_viewer::pieces::Piece;
 
 use super::stories::turn_pages;

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use splitbrain_core::quantity::{self, Span};
-use splitbrain_search::write_err;
+use splitbrain_term::write_err;
 
 /// The parser of a count in this range.
 pub(crate) fn count<T>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, String> + Clone

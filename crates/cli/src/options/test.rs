@@ -9,7 +9,8 @@ use splitbrain_checkers::consistency::Model;
 use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::workload::Topology;
 use splitbrain_core::{FaultKind, Ratio, us};
-use splitbrain_runner::{consistency_model, nearest};
+use splitbrain_runner::consistency_model;
+use splitbrain_term::nearest;
 
 use super::numbers::{count, time};
 use super::values::{Concurrency, Distribution, Victims};

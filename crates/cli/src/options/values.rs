@@ -13,9 +13,9 @@ mod typed {
     use splitbrain_histories::object::ASSUMPTIONS;
     pub(crate) use splitbrain_maelstrom::host::Victims;
     pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
-    use splitbrain_runner::nearest;
     pub(crate) use splitbrain_serve::chaos::{Action, Order, Trouble, read_fault};
     pub(crate) use splitbrain_serve::{Address, Role, peer};
+    use splitbrain_term::nearest;
 
     pub(crate) type Peer = (splitbrain_core::NodeId, Address);
 

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use splitbrain_checkers::Judge;
 use splitbrain_maelstrom::protocol::first_request;
-use splitbrain_search::write_out;
+use splitbrain_term::write_out;
 
 use crate::options::serve::{PORT, Serve};
 use crate::workload::{Visit, visit};

@@ -4,12 +4,13 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow};
-use splitbrain_checkers::show::visible::{plural, wrapped};
 use splitbrain_core::Validity;
 use splitbrain_report::{Evidence, transcript};
 use splitbrain_runner::columns::COLUMNS;
-use splitbrain_search::{Keep, Session, runs, write_out};
+use splitbrain_search::{Keep, Session, runs};
 use splitbrain_serve::Replayed;
+use splitbrain_term::text::{plural, wrapped};
+use splitbrain_term::write_out;
 
 /// Replays a recording. Shows at most `events` of its events, and whether the server did the same;
 /// or writes all of them into the folder `out`.

@@ -10,16 +10,17 @@
 
 use anyhow::{Result, anyhow};
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_core::{FaultKind, Ratio};
 use splitbrain_course::folder::Folder;
 use splitbrain_machine::Simulated;
 use splitbrain_maelstrom::{HostError, Lockstep, TestRun};
 use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
 use splitbrain_search::grade::{Examinee, Grader, Learner};
-use splitbrain_search::{Control, Session, write_err, write_out};
+use splitbrain_search::{Control, Session};
 use splitbrain_sim::measures::{Measure, Reading};
 use splitbrain_sim::{Metrics, Processes};
+use splitbrain_term::text::wrapped;
+use splitbrain_term::{write_err, write_out};
 
 use super::virtual_time::{Program, on_machines};
 use super::{Test, in_real_time};

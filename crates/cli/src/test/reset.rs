@@ -1,8 +1,8 @@
 //! Whether a program in lockstep supports `reset`, in words for its author.
 
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_maelstrom::Lockstep;
+use splitbrain_term::text::wrapped;
 
 /// What the author of a program should know about its processes, as text below the verdict.
 pub(super) fn about_reset<W: Judge>(subject: &Lockstep<W>) -> String {

@@ -1,7 +1,6 @@
 //! What the verdict on a program in virtual time says about its faults and its tracebacks.
 
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::count;
 use splitbrain_core::account::Account;
 use splitbrain_core::{FaultKind, Validity};
 use splitbrain_maelstrom::TestOptions;
@@ -9,6 +8,7 @@ use splitbrain_maelstrom::effect::IdlePartitions;
 use splitbrain_maelstrom::host::{Traffic, account_options};
 use splitbrain_maelstrom::router::Witness;
 use splitbrain_search::Report;
+use splitbrain_term::text::count;
 
 use crate::processes;
 

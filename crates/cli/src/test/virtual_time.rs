@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result, anyhow};
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::{shown, wrapped};
 use splitbrain_core::account::Account;
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{Finding, Fingerprint, Validity};
@@ -14,10 +13,10 @@ use splitbrain_machine::{Notes, SavedBy, Simulated, Unavailable};
 use splitbrain_maelstrom::router::Witness;
 use splitbrain_maelstrom::{Interrupt, Lockstep};
 use splitbrain_runner::{Command, SHRINK_OF_PROCESSES, watched};
-use splitbrain_search::{
-    CampaignOptions, Control, Plan, Session, SessionError, campaign, write_err, write_out,
-};
+use splitbrain_search::{CampaignOptions, Control, Plan, Session, SessionError, campaign};
 use splitbrain_sim::{Config, Links, Processes, Recipe, Subject, Variety};
+use splitbrain_term::text::{shown, wrapped};
+use splitbrain_term::{write_err, write_out};
 
 use super::{Test, reset, simulated};
 use crate::nodes;

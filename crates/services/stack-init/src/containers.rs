@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use anyhow::{Result, anyhow};
-use splitbrain_histories::show::visible::shown;
 use splitbrain_images::compose::{Project, Service};
 use splitbrain_images::{Engine, resolve_compose};
 use splitbrain_stack_model::config::machine_name;
 use splitbrain_stack_run::output::write_out;
+use splitbrain_term::text::shown;
 
 use crate::document::Document;
 use crate::project::{regex, shell};

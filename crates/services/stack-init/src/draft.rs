@@ -14,8 +14,8 @@ mod variables;
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
+use splitbrain_term::text::shown;
 
 use crate::client::client_draft::ClientDraft;
 use crate::client::openapi;

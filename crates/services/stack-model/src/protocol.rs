@@ -21,7 +21,7 @@ mod sql;
 #[cfg(test)]
 mod tests;
 
-use splitbrain_histories::show::visible::plural;
+use splitbrain_term::text::plural;
 
 pub use decoder::{
     BODY_MAX, CallClass, Flow, Outcome, Protocol, ProtocolEvent, Request, Response, StreamId,

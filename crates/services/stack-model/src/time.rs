@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use splitbrain_histories::show::visible::span;
+use splitbrain_term::text::span;
 
 pub const MS: u64 = 1_000_000;
 pub const SECOND: u64 = 1_000 * MS;

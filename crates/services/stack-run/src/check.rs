@@ -31,7 +31,7 @@ pub mod series;
 mod tests;
 pub mod vacuous;
 
-use splitbrain_histories::show::visible::plural;
+use splitbrain_term::text::plural;
 
 pub use failure::{
     CHECK, CheckResult, DEPLOY_FAILED, EXIT, Failure, LOST, NO_PROGRESS, Unrecovered,

@@ -56,21 +56,21 @@ pub fn redacted_error(error: anyhow::Error) -> anyhow::Error {
 }
 
 pub fn write_out(text: &str) -> io::Result<()> {
-    splitbrain_search::write_out(&for_terminal(text))
+    splitbrain_term::write_out(&for_terminal(text))
 }
 
 pub fn write_err(text: &str) -> io::Result<()> {
-    splitbrain_search::write_err(&for_terminal(text))
+    splitbrain_term::write_err(&for_terminal(text))
 }
 
 /// Prints a JSON document, followed by a newline.
 pub fn write_json_out(json: &str) -> io::Result<()> {
-    splitbrain_search::write_out(&(redacted_json(json).replace("##[", "##\\u005b") + "\n"))
+    splitbrain_term::write_out(&(redacted_json(json).replace("##[", "##\\u005b") + "\n"))
 }
 
 /// Prints workflow commands for GitHub Actions, whose arguments must already be escaped.
 pub fn write_workflow_commands(commands: &str) -> io::Result<()> {
-    splitbrain_search::write_out(&redacted(commands))
+    splitbrain_term::write_out(&redacted(commands))
 }
 
 /// Creates a directory with its parents. If one of them is `.splitbrain`, Git is told to ignore it.

@@ -7,10 +7,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use splitbrain_histories::show::visible::listed;
 use splitbrain_stack_model::config::{Program, System};
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};
 use splitbrain_stack_model::time::MS;
+use splitbrain_term::text::listed;
 
 /// The shortest overtime, which is enough to suggest checks for a small system.
 const OVERTIME_MIN: Duration = Duration::from_secs(30);

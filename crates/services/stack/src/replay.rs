@@ -11,7 +11,6 @@ mod tests;
 
 use std::cell::RefCell;
 
-use splitbrain_histories::show::visible::listed;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::{FaultKind, Probe, Recipe};
@@ -24,6 +23,7 @@ use splitbrain_stack_run::races::gaps::Gap;
 use splitbrain_stack_run::races::trial::Trials;
 use splitbrain_stack_run::record::cluster::Cluster;
 use splitbrain_stack_run::run::{Halt, RunResult, SetupResult};
+use splitbrain_term::text::listed;
 
 use crate::evidence::experiments::{Lab, explain_failures, observe, races};
 use crate::evidence::findings::{accepted, accepted_at};

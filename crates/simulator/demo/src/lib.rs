@@ -9,8 +9,9 @@ use splitbrain_algorithms::primary_backup::PrimaryBackup;
 use splitbrain_core::workload::lin_kv::LinKv;
 use splitbrain_core::{FaultKind, Node, Validity, ms};
 use splitbrain_report::{evidence, same_as_text};
-use splitbrain_search::{CampaignOptions, Plan, Report, Session, SessionError, judging, write_out};
+use splitbrain_search::{CampaignOptions, Plan, Report, Session, SessionError, judging};
 use splitbrain_sim::{Config, Declared, Hosted, Subject, Tolerance};
+use splitbrain_term::write_out;
 
 const INTRODUCTION: &str = "\
 This key-value store has three nodes: n1 is the primary and serves all clients,

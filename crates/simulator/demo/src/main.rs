@@ -5,8 +5,8 @@ use std::process::{Command, ExitCode};
 use std::sync::atomic::AtomicBool;
 
 use splitbrain_demo::{Cast, node, split_brain};
-use splitbrain_search::write_err;
 use splitbrain_sim::Tolerance;
+use splitbrain_term::write_err;
 
 /// The exit status if the demo cannot run.
 const COULD_NOT_RUN: u8 = 3;

@@ -9,10 +9,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{clock, plural, shown, source, span, wrapped};
 use splitbrain_core::{End, EventId, EventKind, OperationId, SharedSort, Time};
 use splitbrain_sim::measures::Measure;
 use splitbrain_sim::{Detail, Recipe, Subject, add_state_changes, run};
+use splitbrain_term::text::{clock, plural, shown, source, span, wrapped};
 
 use crate::evidence::{Fate, Threads, evidence};
 use crate::story::{Changes, sentence};

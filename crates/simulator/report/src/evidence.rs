@@ -2,12 +2,12 @@
 
 use std::cell::OnceCell;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{
     Described, DropReason, End, Event, EventId, EventKind, Finding, Injection, LaneKind,
     OperationId, SharedSort, Time, Trace, Verdict,
 };
 use splitbrain_sim::Recipe;
+use splitbrain_term::text::shown;
 
 /// A run with its findings: the input of stories, diagrams and screens.
 #[derive(Clone, Copy, Debug)]

@@ -3,8 +3,8 @@
 //! IDEA        Both runs are equal up to the first step in which a change of the code has an
 //!             effect: another state, message or timer. Everything later may only follow from it.
 
-use splitbrain_checkers::show::visible::{clock, shown, source};
 use splitbrain_core::{EventId, EventKind, Time, Trace};
+use splitbrain_term::text::{clock, shown, source};
 
 use crate::evidence::{Evidence, Threads};
 use crate::story::{Changes, sentence};

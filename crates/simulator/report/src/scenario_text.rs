@@ -14,9 +14,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use splitbrain_checkers::show::visible::{shown, width};
 use splitbrain_core::{DropReason, End, EventId, EventKind, LaneKind, OperationId};
 use splitbrain_explore::{Played, Scenario, ScenarioPart};
+use splitbrain_term::text::{shown, width};
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
 use crate::story::sentence;

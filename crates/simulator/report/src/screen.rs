@@ -15,8 +15,8 @@ mod room;
 
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{clock, count, plural, shown, span, width, wrapped};
 use splitbrain_core::{Described, Edge, End, OperationId, Proof, Time, Validity, Verdict, remark};
+use splitbrain_term::text::{clock, count, plural, shown, span, width, wrapped};
 
 use crate::evidence::{Evidence, in_brief};
 use crate::shapes::Snapshot;

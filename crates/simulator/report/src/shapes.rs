@@ -18,9 +18,9 @@ mod table;
 mod timeline;
 mod tree;
 
-use splitbrain_checkers::show::visible::{clock, shown, width};
 use splitbrain_core::workload::{Fact, key_name};
 use splitbrain_core::{EventId, Shape, SharedSort};
+use splitbrain_term::text::{clock, shown, width};
 
 use crate::evidence::{Evidence, Threads};
 use crate::run_step::RunStep;

@@ -39,13 +39,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::{shown, width};
 use splitbrain_core::workload::Fact;
 use splitbrain_core::{
     Described, Event, EventId, EventKind, Finding, OperationId, SharedSort, Time, TurningPoint,
     is_no_lie,
 };
 use splitbrain_sim::LEADS;
+use splitbrain_term::text::{shown, width};
 
 use crate::evidence::{Evidence, Flight, Threads};
 use bearing::Bearing;

@@ -1,6 +1,6 @@
 //! Text for a terminal: lines made of styled pieces, written with or without colour.
 
-use splitbrain_checkers::show::visible::{shown, width};
+use splitbrain_term::text::{shown, width};
 
 /// The style of written text. The caller chooses it, because the caller knows the terminal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -10,9 +10,10 @@ use serde_json::Value;
 use splitbrain_core::{Finding, Injection, Trace};
 use splitbrain_report::trace_file::{About, MAGIC, TraceFile};
 use splitbrain_report::{Caption, Evidence};
-use splitbrain_runner::{HISTORY, is_history, read_recipe, text_of};
+use splitbrain_runner::{HISTORY, is_history, read_recipe};
 use splitbrain_search::runs;
 use splitbrain_sim::Recipe;
+use splitbrain_term::decode;
 
 /// A run.
 #[derive(Default, Debug)]
@@ -166,7 +167,7 @@ fn read_file(file: &Path) -> Result<TraceFile> {
     if bytes.starts_with(MAGIC) {
         return TraceFile::read(&bytes).with_context(named);
     }
-    let text = text_of(bytes).map_err(|why| anyhow!("{}: not a valid trace: {why}", named()))?;
+    let text = decode(bytes).map_err(|why| anyhow!("{}: not a valid trace: {why}", named()))?;
     read_text(&text)
         .map_err(|why| if is_history(&text) { anyhow!(HISTORY) } else { why })
         .with_context(named)

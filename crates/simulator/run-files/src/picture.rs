@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 
 use splitbrain_checkers::show::meaning;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_checkers::show::visible::{clock, plural, shown};
 use splitbrain_report::trace_file::Timing;
 use splitbrain_report::{Caption, Style, transcript};
+use splitbrain_term::text::{clock, plural, shown};
 
 use crate::kept::Kept;
 

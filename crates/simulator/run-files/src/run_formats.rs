@@ -11,8 +11,8 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use splitbrain_core::{DropReason, EventId, EventKind, Trace};
 use splitbrain_report::{Caption, mermaid, trace_file};
-use splitbrain_runner::nearest;
 use splitbrain_search::runs;
+use splitbrain_term::nearest;
 
 use crate::kept::Kept;
 

@@ -25,10 +25,11 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use splitbrain_checkers::show::visible::count;
 use splitbrain_core::Validity;
 use splitbrain_core::account::Account;
-use splitbrain_search::{Asked, Plan, Session, write_err, write_out};
+use splitbrain_search::{Asked, Plan, Session};
+use splitbrain_term::text::count;
+use splitbrain_term::{write_err, write_out};
 
 use crate::clusters::{self, Clusters};
 use crate::error::{Context, Result, bail};

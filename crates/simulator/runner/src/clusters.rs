@@ -8,9 +8,9 @@ use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::{FaultKind, SharedSort, ms, us};
 use splitbrain_search::{Budget, Plan};
 use splitbrain_sim::{Config, Latency, Variety};
+use splitbrain_term::nearest;
 
 use crate::error::Result;
-use crate::nearest::nearest;
 use crate::options::{Given, Opt, RUNS, THREADS};
 
 /// Which clusters run, and how they differ from the usual ones of the node.

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::wrapped;
+use splitbrain_term::text::wrapped;
 
 /// The width of texts for a terminal.
 pub const COLUMNS: usize = 80;

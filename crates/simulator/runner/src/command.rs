@@ -2,14 +2,13 @@
 
 use std::process::ExitCode;
 
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::{nearest, write_err, write_out};
 
 use crate::campaign::{self, Campaign, Merge, Queue};
 use crate::columns::entry;
 use crate::compare::{self, Compare};
 use crate::error::{Result, bail};
 use crate::explore::{self, Explore};
-use crate::nearest::nearest;
 use crate::options::{Given, Usage};
 use crate::play::{self, Play};
 use crate::program::Program;

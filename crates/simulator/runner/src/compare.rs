@@ -5,13 +5,14 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use splitbrain_checkers::show::visible::{plural, shown};
 use splitbrain_core::{Trace, Validity};
 use splitbrain_report::Step;
 use splitbrain_report::trace_file::TraceFile;
 use splitbrain_search::comparison::{Baseline, Comparison, RUNS_MAX, TOLERANCE_PERCENT};
-use splitbrain_search::{Plan, runs, write_err, write_out};
+use splitbrain_search::{Plan, runs};
 use splitbrain_sim::{Deployed, Recipe, Subject};
+use splitbrain_term::text::{plural, shown};
+use splitbrain_term::{write_err, write_out};
 
 use crate::clusters::{self, Clusters};
 use crate::deploying::{self, Deploying};

@@ -4,17 +4,17 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use splitbrain_checkers::show::visible::{count, shown};
 use splitbrain_core::account::Account;
 use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::{ms, us};
 use splitbrain_sim::deployment::{Deployment, Load, Phase, Region};
 use splitbrain_sim::measures::Amount;
+use splitbrain_term::decode;
+use splitbrain_term::text::{count, shown};
 
 use crate::clusters::TIME_LIMIT;
 use crate::error::{Context, Result, bail};
 use crate::options::{Given, Opt};
-use crate::saved::text_of;
 
 /// The duration of a phase, unless the user chooses one.
 const PHASE_MS: u64 = 10_000;
@@ -279,7 +279,7 @@ fn deployments(bytes: Vec<u8>) -> Result<Vec<Deployment>> {
     if bytes.len() as u64 > FILE_BYTES {
         bail!("a deployment file must be at most 1 MiB");
     }
-    let text = text_of(bytes)?;
+    let text = decode(bytes)?;
     let is_list = text.trim_start().strip_prefix('[').map(str::trim_start);
     let all: Vec<Deployment> = match is_list {
         Some(rest) if rest.starts_with(['{', ']']) => serde_json::from_str(&text)?,

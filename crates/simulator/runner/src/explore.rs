@@ -11,8 +11,9 @@ use std::time::{Duration, Instant};
 
 use splitbrain_core::account::Account;
 use splitbrain_explore::{Bounds, Case, Control, Plan, Progress, Strategy};
-use splitbrain_search::{runs, write_err};
+use splitbrain_search::runs;
 use splitbrain_sim::Recipe;
+use splitbrain_term::write_err;
 
 use crate::clusters::cores;
 use crate::error::{Result, bail};

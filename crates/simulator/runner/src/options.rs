@@ -10,10 +10,10 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use splitbrain_core::quantity::{self, Span};
+use splitbrain_term::nearest;
 
 use crate::columns::entry;
 use crate::error::{Result, bail};
-use crate::nearest::nearest;
 
 /// An option of a command.
 #[derive(Clone, Copy, Debug)]

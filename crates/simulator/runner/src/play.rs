@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use splitbrain_explore::{Case, Played, Scenario};
 use splitbrain_report::{Colour, Evidence, Style, telling};
-use splitbrain_search::{Keep, Session, runs, write_out};
+use splitbrain_search::{Keep, Session, runs};
+use splitbrain_term::{nearest, write_out};
 
 use crate::error::{Context, Result, bail};
-use crate::nearest::nearest;
 use crate::options::{Given, Opt, Usage};
 use crate::program::Program;
 use crate::saved::read_text;

@@ -9,8 +9,9 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use splitbrain_checkers::show::visible::{count, plural};
-use splitbrain_search::{Progress, write_err};
+use splitbrain_search::Progress;
+use splitbrain_term::text::{count, plural};
+use splitbrain_term::write_err;
 
 /// The maximum number of runs for shrinking, if each run talks to real processes.
 pub const SHRINK_OF_PROCESSES: u32 = 300;

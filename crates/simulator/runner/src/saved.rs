@@ -6,6 +6,7 @@ use std::path::Path;
 
 use splitbrain_search::comparison::Baseline;
 use splitbrain_sim::Recipe;
+use splitbrain_term::decode;
 
 use crate::error::{Context, Result, bail};
 
@@ -60,23 +61,5 @@ pub fn read_text(file: &Path) -> Result<String> {
     File::open(file)
         .and_then(|file| file.take(Recipe::BYTES_MAX + 1).read_to_end(&mut text))
         .context(format_args!("failed to read {}", file.display()))?;
-    text_of(text).context(format_args!("{}: not a text file", file.display()))
-}
-
-/// The text in UTF-8 or, after a byte-order mark, in UTF-16. The mark is left out.
-///
-/// # Errors
-/// When the bytes are neither.
-pub fn text_of(mut bytes: Vec<u8>) -> std::result::Result<String, &'static str> {
-    let unit = match bytes[..] {
-        [0xFF, 0xFE, ..] => u16::from_le_bytes,
-        [0xFE, 0xFF, ..] => u16::from_be_bytes,
-        _ => {
-            let mark = if bytes.starts_with("\u{feff}".as_bytes()) { 3 } else { 0 };
-            bytes.drain(..mark);
-            return String::from_utf8(bytes).map_err(|_| "it is neither UTF-8 nor UTF-16");
-        }
-    };
-    let units = bytes[2..].chunks(2).map(|pair| pair.try_into().map_or(0xD800, unit));
-    char::decode_utf16(units).map(|it| it.map_err(|_| "invalid UTF-16")).collect()
+    decode(text).context(format_args!("{}: not a text file", file.display()))
 }

@@ -2,12 +2,13 @@
 
 use std::sync::atomic::AtomicBool;
 
-use splitbrain_checkers::show::visible::{shown, wrapped};
 use splitbrain_core::account::Account;
 use splitbrain_core::remark::NOT_TESTED;
-use splitbrain_search::{Asked, Need, Plan, account_ahead, write_err};
+use splitbrain_search::{Asked, Need, Plan, account_ahead};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Subject, Variety};
+use splitbrain_term::text::{shown, wrapped};
+use splitbrain_term::write_err;
 
 use crate::clusters::Clusters;
 use crate::columns::COLUMNS;

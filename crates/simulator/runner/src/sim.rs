@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::remark::NOT_TESTED;
 use splitbrain_core::{ms, quantity};
-use splitbrain_search::{Budget, CampaignOptions, Plan, Session, write_err};
+use splitbrain_search::{Budget, CampaignOptions, Plan, Session};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Deployed, Subject, Variety, run_unjudged};
+use splitbrain_term::text::shown;
+use splitbrain_term::write_err;
 
 use crate::clusters::{self, Clusters};
 use crate::deploying::{self, Deploying};
@@ -137,7 +138,7 @@ impl Sim {
             use std::os::unix::process::CommandExt as _;
             let is_shared = |name: &str| crate::compare::USAGE.options().any(|it| it.name == name);
             let mut compare = std::process::Command::new(splitbrain);
-            splitbrain_search::write_out("\n")?;
+            splitbrain_term::write_out("\n")?;
             let words = self.given.words(is_shared);
             return Err(compare.args(["compare", own.name()]).args(words).exec().into());
         }

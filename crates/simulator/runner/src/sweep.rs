@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use splitbrain_core::Validity;
-use splitbrain_search::{Control, Plan, Session, Sweep, runs, write_err, write_out};
+use splitbrain_search::{Control, Plan, Session, Sweep, runs};
 use splitbrain_sim::Subject;
+use splitbrain_term::{write_err, write_out};
 
 use crate::error::Result;
 use crate::program::Program;

@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::{plural, shown, span};
 use splitbrain_core::account::{Account, Errors};
 use splitbrain_core::{DiskLoss, Fault, FaultKind, Finding, Injection, ms, remark};
 use splitbrain_sim::deployment::{Deployment, Incident, Trouble};
 use splitbrain_sim::measures::{Limit, Measure, Meter};
 use splitbrain_sim::{Config, GROWS, Kinds, Observed, Recipe, Run, Subject, faults_of_incidents};
+use splitbrain_term::text::{plural, shown, span};
 
 /// What the user has asked of a search, beyond its plan and its deployments.
 #[derive(Clone, Default, Debug)]

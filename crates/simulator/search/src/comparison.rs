@@ -19,9 +19,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde_json::{Value, json};
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{Trace, Validity};
 use splitbrain_report::Parting;
+use splitbrain_term::text::shown;
 
 pub use baseline::Baseline;
 use baseline::Figures;

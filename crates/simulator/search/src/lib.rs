@@ -26,5 +26,5 @@ pub use judging::judging;
 pub use sweep::Sweep;
 pub use terminal::runs;
 pub use terminal::runs::Keep;
-pub use terminal::session::{Session, write_err, write_out};
+pub use terminal::session::Session;
 pub use terminal::session_error::SessionError;

@@ -18,9 +18,10 @@ use splitbrain_search::grade::{
     self, Clusters, Exercise, Graded, Grader, Learner, Medal, PROGRESS, Prover, SHRINK, prover,
     what_if,
 };
-use splitbrain_search::{Control, runs, write_err, write_out};
+use splitbrain_search::{Control, runs};
 use splitbrain_sim::measures::Measure;
 use splitbrain_sim::{Recipe, Subject};
+use splitbrain_term::{write_err, write_out};
 
 use super::watchdog;
 use crate::test::{Test, plain};

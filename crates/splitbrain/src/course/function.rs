@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use splitbrain_search::task::{Task, test};
-use splitbrain_search::write_out;
+use splitbrain_term::write_out;
 
 use crate::course::exercise::{Wanted, exit, progress};
 

@@ -13,8 +13,8 @@ use std::thread;
 
 use splitbrain_core::{Fingerprint, ms};
 use splitbrain_search::grade::PROGRESS;
-use splitbrain_search::write_out;
 use splitbrain_sim::{Failure, Pulse, Recipe};
+use splitbrain_term::write_out;
 
 /// The variable that names the handlers which never return: `run:number run:number`.
 const VARIABLE: &str = "SPLITBRAIN_SPINS";

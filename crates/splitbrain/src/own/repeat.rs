@@ -14,10 +14,10 @@ use std::fmt;
 use std::io::{self, Write as _};
 use std::process::{Child, Command, Stdio};
 
-use splitbrain_checkers::show::visible::{count, plural, wrapped};
 use splitbrain_core::Trace;
 use splitbrain_search::{Plan, first_difference};
 use splitbrain_sim::{Detail, Run, Subject, run};
+use splitbrain_term::text::{count, plural, wrapped};
 
 use super::isolation::{likely_source, likely_source_of_process};
 

@@ -7,10 +7,11 @@ use splitbrain_core::remark::NOTE;
 use splitbrain_core::{Validity, Verdict};
 use splitbrain_report::Style;
 use splitbrain_search::{
-    Asked, Budget, CampaignOptions, Control, Coverage, Plan, Report, Session, campaign, write_err,
+    Asked, Budget, CampaignOptions, Control, Coverage, Plan, Report, Session, campaign,
 };
 use splitbrain_sim::measures::{Amount, Measures, Reading, Tally};
 use splitbrain_sim::{Effort, Recipe, Subject};
+use splitbrain_term::write_err;
 
 /// The result of a simulation test. Print it to see the verdict and the smallest failing run.
 #[derive(Clone, Debug)]
@@ -133,7 +134,7 @@ mod tests {
         let simulated = calm(20_000, 2).nodes(1).run();
         let metrics = &simulated.report.metrics;
         assert_eq!(metrics.operations + metrics.unsent(), 20_000);
-        let unsent = splitbrain_checkers::show::visible::count(metrics.unsent());
+        let unsent = splitbrain_term::text::count(metrics.unsent());
         let (screen, said) = (&simulated.screen, format!("{unsent} planned operations were never"));
         assert!(screen.contains(&said) && screen.contains("--rate"), "{screen}");
         let verdict = simulated.report.describe();

@@ -36,10 +36,11 @@ use std::sync::atomic::AtomicBool;
 use anyhow::{Result, bail};
 use splitbrain_report::Style;
 use splitbrain_runner::columns::COLUMNS;
+use splitbrain_search::Session;
 use splitbrain_search::grade::Clusters;
-use splitbrain_search::{Session, write_err, write_out};
 use splitbrain_sim::Recipe;
 use splitbrain_sim::measures::COSTS;
+use splitbrain_term::{write_err, write_out};
 
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, lessons, project};

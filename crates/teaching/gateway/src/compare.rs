@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use splitbrain_search::write_out;
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, write_out};
 
 use crate::driver::{self, Gateway};
 use crate::naive::Naive;

@@ -4,8 +4,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use splitbrain_search::write_out;
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, write_out};
 
 use crate::driver::{self, Gateway};
 use crate::naive::Naive;

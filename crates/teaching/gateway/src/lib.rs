@@ -34,8 +34,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, Result};
 use splitbrain_core::Node;
 use splitbrain_core::workload::service::{Message, Service};
-use splitbrain_search::write_err;
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, write_err};
 
 use driver::NodeFailure;
 use settings::Settings;

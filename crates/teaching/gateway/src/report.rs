@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use serde_json::json;
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_report::chart::{Chart, Panel};
-use splitbrain_search::{Session, write_out};
+use splitbrain_search::Session;
 use splitbrain_sim::measures::Amount;
+use splitbrain_term::text::wrapped;
+use splitbrain_term::write_out;
 
 use crate::samples::{LoadTest, Stats, millis};
 use crate::settings::Settings;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::listed;
+use splitbrain_term::text::listed;
 
 use crate::samples::{LoadTest, Sample, Stats};
 use crate::settings::{Phase, Scenario};

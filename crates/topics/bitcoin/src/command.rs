@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io::{self, IsTerminal as _, Read as _};
 use std::process::ExitCode;
 
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::{write_err, write_out};
 
 use crate::hash::Hash256;
 use crate::mainnet;

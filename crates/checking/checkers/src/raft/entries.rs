@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::NodeId;
 use splitbrain_core::consensus::{At, Status};
+use splitbrain_term::text::listed;
 
 use super::log::{Entry, Log};
 use super::{Breach, Step};
-use crate::show::visible::listed;
 
 #[derive(Default)]
 pub(super) struct Entries {

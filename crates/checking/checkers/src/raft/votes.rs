@@ -6,10 +6,10 @@ use std::ops::Range;
 
 use splitbrain_core::consensus::{At, Status};
 use splitbrain_core::{NodeId, Time};
+use splitbrain_term::text::listed;
 
 use super::log::Log;
 use super::{Breach, Step};
-use crate::show::visible::listed;
 
 pub(super) const VOTE: &str = "RAFT-VOTE";
 pub(super) const TWO_LEADERS: &str = "RAFT-TWO-LEADERS";

@@ -2,11 +2,11 @@
 //! possible order of the operations, or the arrows of the cycle.
 
 use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof};
+use splitbrain_term::text::{plural, shown};
 
 use super::lines::Ranks;
 use super::place::{columns, wide};
 use super::sheet::{Layer, Paint, Pen, Sheet, svg};
-use super::visible::{plural, shown};
 use super::{DRAWN_MAX, Shown, cycle_name, matter};
 
 const WIDTH: i64 = 1_000;

@@ -1,8 +1,8 @@
 //! A finding as lines for a terminal.
 
 use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof, Refused, SharedSort};
+use splitbrain_term::text::{plural, shown, width, wrapped};
 
-use super::visible::{plural, shown, width, wrapped};
 use super::{DRAWN_MAX, Shown, cycle_name, matter};
 
 /// The maximum length of an order that is shown in full.

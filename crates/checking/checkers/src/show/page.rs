@@ -1,10 +1,10 @@
 //! A verdict as one self-contained HTML file.
 
 use splitbrain_core::{Finding, OperationId, Proof, Validity, Verdict};
+use splitbrain_term::text::{count, shown};
 
 use super::lines::{self};
 use super::place::escaped;
-use super::visible::{count, shown};
 use super::{Shown, drawing, markdown, theme, title};
 
 /// The maximum number of findings that are drawn. The others are only counted.

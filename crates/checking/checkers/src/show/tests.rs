@@ -170,7 +170,7 @@ fn hostile_texts_stay_texts() {
     let html = page(&what, &of(&operations));
     assert!(!html.contains("<script>") && !html.contains('\u{202e}') && !html.contains('\u{1b}'));
     for line in lines(&finding, &of(&operations), 80) {
-        assert!(super::visible::width(&line) <= 80 && !line.contains('\u{1b}'), "{line}");
+        assert!(splitbrain_term::text::width(&line) <= 80 && !line.contains('\u{1b}'), "{line}");
     }
 }
 

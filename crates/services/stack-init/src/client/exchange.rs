@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_histories::show::visible::{listed, plural, shown};
 use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::messages::http::{
     MESSAGE_MAX, Message, action, graphql_error, graphql_operation,
 };
 use splitbrain_stack_model::text::secrets::{HIDDEN, secret_shapes};
+use splitbrain_term::text::{listed, plural, shown};
 use time::OffsetDateTime;
 
 use crate::project::regex;

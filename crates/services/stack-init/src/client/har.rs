@@ -18,8 +18,8 @@ use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
-use splitbrain_runner::text_of;
 use splitbrain_stack_model::messages::http::Message;
+use splitbrain_term::decode;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
@@ -110,7 +110,7 @@ pub(crate) fn read(file: &Path) -> Result<Vec<Exchange>> {
 pub(crate) fn parse(bytes: Vec<u8>) -> Result<Vec<Exchange>> {
     let is_compressed = bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\x1f\x8b");
     ensure!(!is_compressed, "the file is compressed; extract the .har file first");
-    let mut exchanges = archive(&text_of(bytes).map_err(|why| anyhow!(why))?)?.log.entries;
+    let mut exchanges = archive(&decode(bytes)?)?.log.entries;
     let start =
         |it: &Entry| OffsetDateTime::parse(it.started_date_time.as_ref()?.trim(), &Rfc3339).ok();
     if exchanges.iter().all(|it| start(it).is_some()) {

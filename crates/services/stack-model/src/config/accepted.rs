@@ -1,6 +1,6 @@
 //! Parses the `[accepted]` table, which lists known findings.
 
-use splitbrain_runner::nearest;
+use splitbrain_term::nearest;
 
 use super::fields::{Entry, Parsed};
 use super::model::{Accepted, System};

@@ -5,7 +5,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use splitbrain_runner::text_of;
+use splitbrain_term::decode;
 use toml::Spanned;
 
 use super::builtin::{AS_NUMBER, Builtin, GENERATED_IDS, Request, RequestList};
@@ -204,7 +204,7 @@ impl RequestList {
                 *bytes = read(path)?.into();
             }
             if let Some(Body::Template(path)) = content.body.clone() {
-                let text = text_of(content.files[&path].to_vec())
+                let text = decode(content.files[&path].to_vec())
                     .map_err(|why| anyhow!("{path}: {why}"))?;
                 let body = Body::from_template(&path, &text);
                 content.body = Some(body.with_context(|| format!("{path} is not valid JSON"))?);

@@ -4,7 +4,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use splitbrain_runner::text_of;
+use splitbrain_term::decode;
 
 use super::fields::{Entry, Fields, Parsed};
 use crate::config::dotenv::{self, Variables};
@@ -69,5 +69,5 @@ pub fn read_limited(file: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     std::fs::File::open(file)?.take(BYTES_MAX + 1).read_to_end(&mut bytes)?;
     ensure!(bytes.len() as u64 <= BYTES_MAX, "the file is larger than the limit of 1 MiB");
-    text_of(bytes).map_err(|why| anyhow!(why))
+    decode(bytes).map_err(|why| anyhow!(why))
 }

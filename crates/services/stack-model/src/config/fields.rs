@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use splitbrain_core::{SharedSort, quantity};
-use splitbrain_runner::nearest;
+use splitbrain_term::nearest;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use splitbrain_histories::show::visible::listed;
 use splitbrain_images::compose::{FileDefinition, FileReference, Project, Service, Volume};
 use splitbrain_machine::container::{Initial, Mount, Source};
+use splitbrain_term::text::listed;
 
 use super::container::{NAMED, PROJECT, volume_name};
 use super::model::{Role, System};

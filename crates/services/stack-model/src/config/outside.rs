@@ -11,7 +11,7 @@ mod tests;
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
-use splitbrain_histories::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use super::context::read_limited;
 use super::dotenv::{self, Variables};

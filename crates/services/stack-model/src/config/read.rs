@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use splitbrain_core::Fingerprint;
-use splitbrain_histories::show::visible::shown;
+use splitbrain_term::text::shown;
 use toml::de::DeTable;
 
 use super::compose::Images;

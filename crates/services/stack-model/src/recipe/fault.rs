@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_machine::SavedBy;
-use splitbrain_runner::nearest;
+use splitbrain_term::nearest;
 
 use crate::ids::{FaultId, PointId, ProgramId};
 use crate::recipe::observers::Observers;

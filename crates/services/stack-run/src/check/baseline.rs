@@ -7,12 +7,12 @@
 use std::collections::BTreeMap;
 
 use splitbrain_core::evidence::Counts;
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
 use splitbrain_stack_model::time::{MS, duration};
+use splitbrain_term::text::plural;
 
 use super::series::{self, Attempt, LONG_WAIT, Series, Source};
 use super::{cause, deploy_coverage, rejections};

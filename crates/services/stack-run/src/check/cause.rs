@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_stack_model::config::{Role, Rule, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::time::MS;
+use splitbrain_term::text::{listed, shown};
 
 use super::failure::{DUPLICATE, Failure};
 use super::once::checks_of;

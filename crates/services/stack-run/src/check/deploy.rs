@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use splitbrain_histories::show::visible::{plural, shown};
 use splitbrain_stack_model::config::{DeployStep, Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::protocol::{CallClass, Outcome};
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::time::{MS, duration};
+use splitbrain_term::text::{plural, shown};
 
 use super::blocking::{self, Blockage};
 use super::failure::{DEPLOY_BLOCKED, DEPLOY_ERRORS, DEPLOY_FAILED, Failure, Unrecovered};

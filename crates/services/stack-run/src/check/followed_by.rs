@@ -5,12 +5,12 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::{BODY_MAX, CallClass, DataEffect, Outcome, Signature};
 use splitbrain_stack_model::recipe::side_effect::{Expectation, Finder, SideEffect, url_decoded};
+use splitbrain_term::text::shown;
 
 use super::failure::{CHECK, CheckResult, Failure};
 use crate::record::{Call, EntryKind, Record};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use splitbrain_core::{End, Finding};
-use splitbrain_histories::show::visible::{plural, shown};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::ids::OperationId;
+use splitbrain_term::text::{plural, shown};
 
 use super::failure::{CheckResult, DUPLICATE, Failure, LOST, REFUSED, nothing};
 use crate::record::{Record, bare};

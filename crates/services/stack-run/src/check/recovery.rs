@@ -10,13 +10,13 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
+use splitbrain_term::text::plural;
 
 use super::failure::{Failure, NO_PROGRESS, Unrecovered};
 use super::handover;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use splitbrain_histories::show::visible::{count, listed, shown};
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::protocol::{CallClass, DataEffect, Outcome, Resource};
+use splitbrain_term::text::{count, listed, shown};
 
 use crate::record::{Call, CallKind, NO_RESPONSE, Record};
 

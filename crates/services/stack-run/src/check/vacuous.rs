@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use litemap::LiteMap;
 use splitbrain_core::End;
 use splitbrain_core::evidence::Counts;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Check, Model, Role, Rule, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::protocol::{DataEffect, Resource};
+use splitbrain_term::text::shown;
 
 use super::once::checks_of;
 use crate::record::{Call, Record};

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::{Fingerprint, SharedSort};
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrecy, secrecy};
+use splitbrain_term::text::plural;
 
 use super::facts::{CHANGE, Fact, FactKind, Fields, MASKED, Subject, shape, without};
 use super::mask::{Mask, View, differing};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_histories::show::visible::listed;
+use splitbrain_term::text::listed;
 
 const NAMES_MAX: usize = 4;
 

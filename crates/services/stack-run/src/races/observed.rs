@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
+use splitbrain_term::text::plural;
 
 use super::compare::Difference;
 use super::explain;

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 
 pub use elections::ElectionEvent;
 use regex_lite::Regex;
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::time::SECOND;
+use splitbrain_term::text::plural;
 
 /// How much is kept from each end of a log, and from each end of a line.
 const END_BYTES: usize = 1 << 20;

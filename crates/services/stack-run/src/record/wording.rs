@@ -1,9 +1,9 @@
 //! Describes log entries for reports.
 
-use splitbrain_histories::show::visible::{listed, plural};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::time::duration;
+use splitbrain_term::text::{listed, plural};
 
 use super::entry::{
     DeployEvent, Ending, Entry, EntryKind, ExitCause, FailoverCause, FaultEffect, Links,

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{shown, width};
 use splitbrain_stack_model::ids::{HostId, Side};
 use splitbrain_stack_model::protocol::Flow;
+use splitbrain_term::text::{shown, width};
 
 use super::world::World;
 

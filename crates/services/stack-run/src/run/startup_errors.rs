@@ -1,9 +1,9 @@
 //! Explains why a program failed to start, with advice for the most common errors.
 
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::time::{SECOND, duration};
+use splitbrain_term::text::shown;
 
 use super::last_calls::last_calls;
 use super::result::Halt;

@@ -33,13 +33,13 @@ use output::{Output, Stream};
 use processes::ProcessTimer;
 use requests::OwnRequests;
 pub use requests::Tap;
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_machine::wire::PowerCutLimit;
 use splitbrain_stack_model::config::{Container, Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::messages::http::Route;
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::patterns::Patterns;
+use splitbrain_term::text::{listed, shown};
 pub(super) use traffic::Outgoing;
 use typed_index_collections::TiVec;
 

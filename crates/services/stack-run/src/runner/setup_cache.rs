@@ -17,10 +17,10 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{SYSCALL_LOG, folders, wire};
 use splitbrain_stack_model::config::{Installed, System};
+use splitbrain_term::text::shown;
 
 use crate::backend::{DiskCache, Disks, Observations, own_version};
 use crate::output::write_err;

@@ -8,7 +8,6 @@ use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_report::Style;
 use splitbrain_search::{Session, runs};
 use splitbrain_stack_model::config::System;
@@ -16,6 +15,7 @@ use splitbrain_stack_model::recipe::pair::Suspect;
 use splitbrain_stack_run::check::race::Harm;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::RunResult;
+use splitbrain_term::text::{listed, shown};
 
 use super::progress::StatusLine;
 use super::verdicts::{self, terminal_width};

@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
-use splitbrain_histories::show::visible::{plural, shown, span, wrapped};
 use splitbrain_search::grade::PROGRESS;
 use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::SlowRequest;
+use splitbrain_term::text::{plural, shown, span, wrapped};
 
 use crate::options::Options;
 use crate::pipeline::Progress;

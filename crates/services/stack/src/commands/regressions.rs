@@ -6,13 +6,13 @@ use std::{fs, panic, thread};
 
 use anyhow::{Context, Result};
 use splitbrain_core::{SharedSort, Validity};
-use splitbrain_histories::show::visible::{plural, shown};
 use splitbrain_runner::read_text;
 use splitbrain_stack_model::config::{Accepted, System};
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::run::{Halt, Mode, SetupResult};
 use splitbrain_stack_run::runner::Runner;
+use splitbrain_term::text::{plural, shown};
 
 use crate::evidence::experiments::Lab;
 use crate::evidence::findings::accepted_at;

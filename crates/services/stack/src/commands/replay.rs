@@ -14,11 +14,11 @@ use std::time::Instant;
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use splitbrain_core::Validity;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_runner::read_text;
 use splitbrain_search::{Session, runs};
 use splitbrain_stack_model::config;
 use splitbrain_stack_run::output::{write_err, write_json_out, write_out};
+use splitbrain_term::text::shown;
 
 use crate::commands::regressions;
 use crate::replay::saved_run::SavedRun;

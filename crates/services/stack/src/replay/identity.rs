@@ -2,11 +2,11 @@
 
 use std::env::consts::ARCH;
 
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::fault::{Original, Recipe};
 use splitbrain_stack_run::run::RunResult;
+use splitbrain_term::text::{listed, shown};
 
 /// Returns a label and a sentence, unless the recipe does not tell.
 pub(crate) fn compare(

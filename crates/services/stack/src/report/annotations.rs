@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use splitbrain_histories::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use super::code::Code;
 use super::rows::Formatter;

@@ -13,7 +13,6 @@ use std::path::Path;
 
 use serde_json::Value;
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{shown, wrapped};
 use splitbrain_runner::read_text;
 use splitbrain_stack_model::config::{Check, Rule, System};
 use splitbrain_stack_model::ids::CallId;
@@ -23,6 +22,7 @@ use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::Contrast;
 use splitbrain_stack_run::run::RunResult;
+use splitbrain_term::text::{shown, wrapped};
 
 use super::code::Code;
 use super::layout::lines;

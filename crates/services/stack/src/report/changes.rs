@@ -1,8 +1,8 @@
 //! Describes the rows that a commit changed.
 
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_run::record::{ChangeKind, ColumnChange, RowChange};
+use splitbrain_term::text::shown;
 
 const VALUE_MAX: usize = 40;
 /// No line has room for more.

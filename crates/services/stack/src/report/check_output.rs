@@ -1,11 +1,11 @@
 //! A failed check with its redacted output, as a table if it returned rows.
 
 use serde::Serialize;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrets};
 use splitbrain_stack_run::check::{CHECK, Failure};
 use splitbrain_stack_run::record::{Record, bare, hide_column};
+use splitbrain_term::text::shown;
 
 const ROWS_MAX: usize = 100;
 const VALUE_MAX: usize = 1_000;

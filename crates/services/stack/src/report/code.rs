@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{plural, shown, width};
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::Pattern;
 use splitbrain_stack_run::record::{EntryKind, Frame};
+use splitbrain_term::text::{plural, shown, width};
 
 use super::rows::{Formatter, Row, RowKind};
 use super::timeline::timeline;

@@ -1,7 +1,7 @@
 //! Fits a race's two results into a report, without cutting off the values that differ.
 
-use splitbrain_histories::show::visible::{shown, width, wrapped};
 use splitbrain_stack_run::check::race::Contrast;
+use splitbrain_term::text::{shown, width, wrapped};
 
 const LINES_MAX: usize = 3;
 /// How much of a long value is kept before its first difference.

@@ -1,9 +1,9 @@
 //! Adds up the deploys in a test's runs, and says what they left untested.
 
-use splitbrain_histories::show::visible::{count, listed, plural};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::time::{MS, duration};
 use splitbrain_stack_run::record::StepReport;
+use splitbrain_term::text::{count, listed, plural};
 
 /// For each step, the requests of all runs and the longest blockage in any of them.
 #[derive(Clone, Default, serde::Serialize)]

@@ -6,7 +6,6 @@ use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
 use splitbrain_core::{OperationId, Time};
-use splitbrain_histories::show::visible::wrapped;
 use splitbrain_machine::SavedBy;
 use splitbrain_report::trace_file::{self, About, Timing};
 use splitbrain_report::{Caption, Evidence, StoryLine, picture};
@@ -20,6 +19,7 @@ use splitbrain_stack_run::output::{
 };
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::RunResult;
+use splitbrain_term::text::wrapped;
 
 use super::bug_report;
 use super::calls::{self, CallsFile};

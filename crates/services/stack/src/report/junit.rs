@@ -8,8 +8,8 @@ use std::{fs, io};
 use anyhow::{Context, Result};
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesText, Event};
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_run::output::write_file;
+use splitbrain_term::text::shown;
 
 use super::regressions::{Regression, RegressionStatus};
 use super::screen::Screen;

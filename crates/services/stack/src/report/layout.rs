@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_histories::show::visible::{shown, width};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::time::{MS, SECOND};
+use splitbrain_term::text::{shown, width};
 
 use super::rows::{Row, RowKind};
 

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 use splitbrain_core::End;
-use splitbrain_histories::show::visible::wrapped;
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::record::{Operation, bare};
+use splitbrain_term::text::wrapped;
 
 use super::rows::{Formatter, outcome};
 use super::telemetry::micros;

@@ -4,7 +4,7 @@
 //! rows get fewer lines each, and finally the last ones are left out.
 
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{plural, shown, wrapped};
+use splitbrain_term::text::{plural, shown, wrapped};
 
 use super::regressions;
 use super::verdict::{Verdict, display_label};

@@ -1,7 +1,7 @@
 //! What a test with `--changed` took over from an earlier one.
 
 use serde::Serialize;
-use splitbrain_histories::show::visible::{listed, plural};
+use splitbrain_term::text::{listed, plural};
 
 const REQUESTS_SHOWN: usize = 3;
 

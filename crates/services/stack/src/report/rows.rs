@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::{End, SharedSort};
-use splitbrain_histories::show::visible::{shown, width};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{CallId, ConnectionId, FaultId, HostId, OperationId};
@@ -16,6 +15,7 @@ use splitbrain_stack_model::time::{MS, SECOND, duration};
 use splitbrain_stack_run::check::race::Race;
 use splitbrain_stack_run::record::{ChangeKind, EntryKind, Frame, Operation, bare};
 use splitbrain_stack_run::run::RunResult;
+use splitbrain_term::text::{shown, width};
 
 use super::cluster::ClusterReport;
 use super::shorten::{shortened, shortened_fault};

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use splitbrain_core::Validity;
-use splitbrain_histories::show::visible::{plural, shown, span, width, wrapped};
 use splitbrain_report::{Colour, Style};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::{Harm, RACE_ERROR, Race};
 use splitbrain_stack_run::run::RunResult;
+use splitbrain_term::text::{plural, shown, span, width, wrapped};
 
 use super::code::{Code, KEY_ROWS};
 use super::layout::lines;

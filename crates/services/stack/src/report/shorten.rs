@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use orm::Statement;
 use regex_lite::Regex;
-use splitbrain_histories::show::visible::{shown, width};
+use splitbrain_term::text::{shown, width};
 
 /// `others` are the texts of the rows around it.
 pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {

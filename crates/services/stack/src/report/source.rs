@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::Resource;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_run::record::{Call, CallKind, Frame, Record};
+use splitbrain_term::text::shown;
 
 /// Anything larger has been generated.
 const FILE_BYTES_MAX: u64 = 4 << 20;

@@ -4,7 +4,6 @@ mod conclusions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_histories::show::visible::{count, listed, plural, shown};
 use splitbrain_stack_model::config::{Builtin, System};
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::time::{MS, duration};
@@ -16,6 +15,7 @@ use splitbrain_stack_run::check::vacuous::Usage;
 use splitbrain_stack_run::races::trial::Trials;
 use splitbrain_stack_run::record::{Call, EntryKind};
 use splitbrain_stack_run::run::{RunResult, SetupResult, Warning};
+use splitbrain_term::text::{count, listed, plural, shown};
 
 use super::costs::costs;
 use super::deploy::DeployTotals;

@@ -2,11 +2,11 @@
 
 use crate::testing::{execute, recipe};
 use serde_json::{Value, json};
-use splitbrain_histories::show::visible::width;
 use splitbrain_stack_model::config::parse;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Trigger};
 use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::backend::scripted::{Input, Io, Script};
+use splitbrain_term::text::width;
 
 use super::{Screen, Verdict, bug_report, listing};
 

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_histories::show::visible::{listed, plural};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_model::time::{SECOND, duration};
 use splitbrain_stack_run::record::cluster::{Cluster, Failover};
+use splitbrain_term::text::{listed, plural};
 
 use super::cluster_points::split_seconds;
 use super::fault_points::Catalog;

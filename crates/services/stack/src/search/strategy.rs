@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
 use splitbrain_core::{Key, Rng, SharedSort};
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::PointId;
@@ -13,6 +12,7 @@ use splitbrain_stack_model::recipe::patterns::{Patterns, Sample};
 use splitbrain_stack_run::check::baseline;
 use splitbrain_stack_run::record::cluster::Cluster;
 use splitbrain_stack_run::run::{RunResult, Warning};
+use splitbrain_term::text::plural;
 use typed_index_collections::TiVec;
 
 use super::cluster_coverage::ClusterCoverage;

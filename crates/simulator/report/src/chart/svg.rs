@@ -3,7 +3,7 @@
 #![expect(clippy::float_arithmetic, reason = "positions in a picture; no run depends on them")]
 
 use splitbrain_checkers::show::sheet::{self, Layer, Paint, Pen, Sheet};
-use splitbrain_checkers::show::visible::{shown, wrapped};
+use splitbrain_term::text::{shown, wrapped};
 
 use super::{Axis, Chart, Kind, Panel, Series, Span};
 

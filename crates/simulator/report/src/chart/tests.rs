@@ -1,7 +1,7 @@
 //! Charts as text and as SVG.
 
-use splitbrain_checkers::show::visible::width;
 use splitbrain_core::ms;
+use splitbrain_term::text::width;
 
 use super::*;
 use crate::style::{Glyphs, Style};

@@ -1,6 +1,6 @@
 //! A chart for a terminal: bars are blocks, and a line is a dotted area behind them.
 
-use splitbrain_checkers::show::visible::{shown, width};
+use splitbrain_term::text::{shown, width};
 
 use super::{Axis, Chart, Kind, Panel, Span};
 use crate::style::{COLUMNS, Ink, Line, Style, write};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 use crate::evidence::{Evidence, Fate, Threads};
 use crate::story::{ItemKind, items, lost};

@@ -18,8 +18,8 @@ mod story;
 use serde_json::Value;
 use splitbrain_checkers::show::sheet::{self, Layer, Pen, Sheet};
 use splitbrain_checkers::show::theme::Look;
-use splitbrain_checkers::show::visible::{self, clock, plural};
 use splitbrain_core::{EventId, EventKind, Time, Trace};
+use splitbrain_term::text::{clock, plural};
 
 use super::scene::Scene;
 use crate::evidence::Evidence;
@@ -243,14 +243,15 @@ fn add_caption(run: &Run<'_>, sheet: &mut Sheet) -> f64 {
 /// At most `most` characters of a text, safe to show. The viewer counts them in units of UTF-16.
 fn shown(text: &str, most: usize) -> String {
     if text.encode_utf16().nth(most).is_none() {
-        return visible::shown(text, usize::MAX);
+        return splitbrain_term::text::shown(text, usize::MAX);
     }
     let mut units = 0;
     let fits = |char: &char| {
         units += char.len_utf16();
         units < most
     };
-    visible::shown(&text.chars().take_while(fits).collect::<String>(), usize::MAX) + "…"
+    splitbrain_term::text::shown(&text.chars().take_while(fits).collect::<String>(), usize::MAX)
+        + "…"
 }
 
 /// Breaks a text into lines.

@@ -13,7 +13,7 @@ use crate::evidence::{Evidence, Fate, Flight, Threads};
 use crate::run_step::{Frame, RunStep};
 use crate::story::{Changes, Item, ItemKind, Rank, Story, items, sentence};
 use crate::style::{COLUMNS, Ink, Line, Style, write};
-use splitbrain_checkers::show::visible::{clock, plural, shown, width};
+use splitbrain_term::text::{clock, plural, shown, width};
 
 /// The first column of the picture; the time stands to the left of it.
 const LEFT: usize = 11;

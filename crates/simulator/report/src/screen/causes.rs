@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_checkers::show::visible::{clock, source, width, wrapped};
 use splitbrain_core::EventId;
+use splitbrain_term::text::{clock, source, width, wrapped};
 
 use crate::evidence::Evidence;
 use crate::story::{Story, StoryLine};

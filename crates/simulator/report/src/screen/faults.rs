@@ -1,8 +1,8 @@
 //! The part "faults" of a verdict: what has gone wrong around the nodes.
 
-use splitbrain_checkers::show::visible::{clock, count, plural, shown, width, wrapped};
 use splitbrain_core::{DiskLoss, DropReason, Event, EventKind, Fault, Injection};
 use splitbrain_sim::GONE;
+use splitbrain_term::text::{clock, count, plural, shown, width, wrapped};
 
 use super::{Screen, needed_traits};
 use crate::style::{COLUMNS, Ink, Line};

@@ -1,7 +1,7 @@
 //! The last lines that the nodes have printed before the error. The listing has all of them.
 
-use splitbrain_checkers::show::visible::{clock, plural, shown};
 use splitbrain_core::Cited;
+use splitbrain_term::text::{clock, plural, shown};
 
 use super::Screen;
 use crate::style::{Ink, Line};

@@ -1,6 +1,6 @@
 //! What a latency leaves out: requests that did not succeed, and operations that were never sent.
 
-use splitbrain_checkers::show::visible::count;
+use splitbrain_term::text::count;
 
 /// From this share of the planned operations on, those that were never sent get a sentence.
 const MANY_PERCENT: u64 = 50;

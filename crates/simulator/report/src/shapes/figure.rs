@@ -1,7 +1,7 @@
 //! A figure: the shapes that the nodes have under one name.
 
-use splitbrain_checkers::show::visible::{plural, shown};
 use splitbrain_core::{NodeId, Shape};
+use splitbrain_term::text::{plural, shown};
 
 use crate::style::{Ink, Line};
 

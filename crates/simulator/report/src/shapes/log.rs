@@ -11,8 +11,8 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_checkers::show::visible::{shown, width};
 use splitbrain_core::{Shape, SharedSort};
+use splitbrain_term::text::{shown, width};
 
 use super::figure::{Figure, Held, INDENT, keep_best, more_nodes};
 use crate::style::{Ink, Line};

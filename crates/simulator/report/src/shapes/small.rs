@@ -1,7 +1,7 @@
 //! The small shapes: values, clocks and tallies in words, and rings as lines.
 
-use splitbrain_checkers::show::visible::{shown, width};
 use splitbrain_core::{NodeId, Shape};
+use splitbrain_term::text::{shown, width};
 
 use super::figure::{Figure, Held, INDENT, keep_best, more_nodes, names};
 use crate::style::{Ink, Line};

@@ -4,8 +4,8 @@
 //!             nodes differ, and of these the ones that the finding names. `–` stands for a missing
 //!             key, and `…` for a part that is cut.
 
-use splitbrain_checkers::show::visible::{plural, shown, width};
 use splitbrain_core::{Shape, SharedSort};
+use splitbrain_term::text::{plural, shown, width};
 
 use super::figure::{Figure, Held, INDENT, ITEMS_MAX, keep_best, more_nodes, names};
 use crate::style::{Ink, Line};

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{EventId, EventKind, LaneKind, NodeId, Shape, Trace};
+use splitbrain_term::text::shown;
 
 use super::figure::{Figure, Held, ITEMS_MAX};
 

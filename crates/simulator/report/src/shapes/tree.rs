@@ -11,8 +11,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::{plural, shown, width};
 use splitbrain_core::{NodeId, Shape};
+use splitbrain_term::text::{plural, shown, width};
 
 use super::figure::{Figure, names};
 use crate::style::{Ink, Line};

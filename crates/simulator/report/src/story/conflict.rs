@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::{listed, shown};
 use splitbrain_core::{EventId, EventKind, Remark, difference};
+use splitbrain_term::text::{listed, shown};
 
 use super::decisions::room_beside;
 use super::details::TEXT;

@@ -8,8 +8,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::{shown, width};
 use splitbrain_core::{Citation, Cited, EventId, EventKind, SharedSort, Trace};
+use splitbrain_term::text::{shown, width};
 
 use super::details::TEXT;
 use super::excerpt::excerpt;

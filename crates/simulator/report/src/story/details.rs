@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{EventId, EventKind, SharedSort, StateChange};
+use splitbrain_term::text::shown;
 
 use super::excerpt::{contains, excerpt, field_name};
 use crate::evidence::Threads;

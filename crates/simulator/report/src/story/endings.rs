@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::{End, EventId, EventKind, SharedSort, StateChange};
+use splitbrain_term::text::plural;
 
 use super::excerpt::contains;
 use super::flow::overlap;

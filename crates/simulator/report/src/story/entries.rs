@@ -7,8 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_checkers::show::visible::listed;
 use splitbrain_core::{EventId, EventKind};
+use splitbrain_term::text::listed;
 
 use super::{Bearing, StoryBuilder, joined};
 use crate::evidence::Flight;

@@ -1,7 +1,7 @@
 //! Short forms of the `Debug` output of messages, fields and values.
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{ProcessId, short_hashes};
+use splitbrain_term::text::shown;
 
 use crate::quoted::outside_quotes;
 

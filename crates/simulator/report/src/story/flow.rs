@@ -10,9 +10,9 @@
 //! CAVEATS     Values are found by their text. A sum or a hash has no way back.
 //! READ NEXT   places.rs
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::workload::Fact;
 use splitbrain_core::{EventId, EventKind, NodeId, OperationId, StateChange, difference};
+use splitbrain_term::text::shown;
 
 use super::excerpt::{excerpt, field_name};
 use super::places::{Element, numbers};

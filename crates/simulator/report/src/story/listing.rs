@@ -8,7 +8,7 @@ use splitbrain_core::{
 
 use crate::evidence::{Evidence, Fate, Flight, Threads, in_brief};
 use crate::style::{COLUMNS, Ink, Line, Style, write};
-use splitbrain_checkers::show::visible::{clock, plural, shown, width, wrapped};
+use splitbrain_term::text::{clock, plural, shown, width, wrapped};
 
 /// The importance of a line, the most important first. It decides which lines stay if there is no
 /// room for all of them.

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{clock, listed};
 use splitbrain_core::{DropReason, EventId, EventKind, OperationId, SharedSort, Time};
+use splitbrain_term::text::{clock, listed};
 
 use super::{Bearing, StoryBuilder, joined};
 use crate::evidence::{Fate, Flight};

@@ -12,8 +12,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{listed, plural, shown};
 use splitbrain_core::{EventId, EventKind};
+use splitbrain_term::text::{listed, plural, shown};
 
 use super::words::is_signal;
 use super::{Bearing, StoryBuilder};

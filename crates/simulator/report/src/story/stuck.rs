@@ -4,8 +4,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::{listed, plural, shown};
 use splitbrain_core::{EventId, EventKind, SharedSort, Time};
+use splitbrain_term::text::{listed, plural, shown};
 
 use super::words::is_signal;
 use super::{Bearing, StoryBuilder, joined};

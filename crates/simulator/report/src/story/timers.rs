@@ -8,8 +8,8 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_checkers::show::visible::{clock, listed, plural, shown};
 use splitbrain_core::{EventId, EventKind, Time};
+use splitbrain_term::text::{clock, listed, plural, shown};
 
 use super::details::POSTPONED;
 use super::words::{before_syncs, is_signal};

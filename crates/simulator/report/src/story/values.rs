@@ -7,8 +7,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::listed;
 use splitbrain_core::{EventId, OperationId, SharedSort, StateChange};
+use splitbrain_term::text::listed;
 
 use super::excerpt::{contains, field_name};
 use super::messages::loss;

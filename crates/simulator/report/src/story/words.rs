@@ -1,8 +1,8 @@
 //! Single events in words.
 
-use splitbrain_checkers::show::visible::{clock, plural, shown};
 use splitbrain_core::{Described, End, EventId, EventKind, Remark, Time, short_hashes};
 use splitbrain_sim::{GONE, SIGNAL};
+use splitbrain_term::text::{clock, plural, shown};
 
 use crate::evidence::{Evidence, Threads};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::rc::Rc;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{Event, EventId, EventKind, Trace};
+use splitbrain_term::text::shown;
 
 use super::words;
 use crate::shiviz_log::PARSER;

@@ -4,7 +4,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use splitbrain_search::{Progress, write_err};
+use splitbrain_search::Progress;
+use splitbrain_term::write_err;
 
 use super::result_file::{Campaign, Named, write};
 use super::units;

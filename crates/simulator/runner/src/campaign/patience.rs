@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use splitbrain_search::write_err;
+use splitbrain_term::write_err;
 
 use crate::error::Result;
 

@@ -3,9 +3,9 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{count, plural, span, width, wrapped};
 use splitbrain_core::Validity;
 use splitbrain_search::{Report, Session};
+use splitbrain_term::text::{count, plural, span, width, wrapped};
 
 use super::union::{NODE_DIGEST, Union, told};
 use super::units;

@@ -15,8 +15,9 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use splitbrain_checkers::show::visible::count;
-use splitbrain_search::{Progress, write_err};
+use splitbrain_search::Progress;
+use splitbrain_term::text::count;
+use splitbrain_term::write_err;
 
 use super::job::{Job, Show, has_result};
 use super::patience::{Patience, pause};

@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::json;
-use splitbrain_checkers::show::visible::{count, plural, wrapped};
 use splitbrain_core::Validity;
 use splitbrain_core::account::Account;
 use splitbrain_core::remark::NOT_TESTED;
 use splitbrain_explore::{Bounds, Case, Counterexample, Explored, Followed, Progress, Strategy};
 use splitbrain_report::{Evidence, differing_shapes, listing, with_lies_marked};
-use splitbrain_search::{Keep, Session, runs, write_err, write_out};
+use splitbrain_search::{Keep, Session, runs};
 use splitbrain_sim::Recipe;
+use splitbrain_term::text::{count, plural, wrapped};
+use splitbrain_term::{write_err, write_out};
 
 use super::schedule::{self, evidence};
 use crate::error::Result;

@@ -7,12 +7,13 @@ use std::io;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_core::Validity;
 use splitbrain_explore::{Bounds, Case, Counterexample, Opening, Replay};
 use splitbrain_report::{Evidence, all_shapes, transcript, with_lies_marked};
-use splitbrain_search::{Session, write_out};
+use splitbrain_search::Session;
 use splitbrain_sim::Recipe;
+use splitbrain_term::text::wrapped;
+use splitbrain_term::write_out;
 
 use super::around::Run;
 use crate::error::{Context, Result, bail};

@@ -1,11 +1,11 @@
 //! What the header of a film says about a deployment: its parts, and what was measured under load.
 
 use serde_json::{Value, json};
-use splitbrain_checkers::show::visible::count;
 use splitbrain_core::NodeId;
 use splitbrain_report::chart::Chart;
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::{Limit, Measure, Measures, Meter, Tally};
+use splitbrain_term::text::count;
 
 /// The gauges that the engine sets only at the end of a run.
 const SIZES: [&str; 2] = ["state-bytes", "disk-bytes"];

@@ -1,8 +1,8 @@
 //! Says how two runs of the same recipe differ, in words that lead to the line of code.
 
-use splitbrain_checkers::show::visible::clock;
 use splitbrain_core::{Event, EventKind, Trace};
 use splitbrain_sim::advice_on_order;
+use splitbrain_term::text::clock;
 
 /// Whether two runs have the same events and operations. What the nodes log, print or show does not
 /// count: only a run that fails records it, so a difference there would hide the real finding.

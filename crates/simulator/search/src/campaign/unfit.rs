@@ -7,10 +7,10 @@
 //!             used again. So such a program runs in the first cluster in new processes, then in
 //!             another cluster, and then in the first cluster again, in the same processes.
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::{EventKind, Finding, Trace, Validity};
 use splitbrain_report::ADVICE;
 use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Run, Subject, run, run_afresh};
+use splitbrain_term::text::shown;
 
 use super::difference::{are_alike, first_difference};
 use super::{Draw, Failure, Plan, shrunk};

@@ -5,9 +5,9 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::{count, shown};
 use splitbrain_core::{Fault, Fingerprint};
 use splitbrain_sim::{Recipe, RecipeError, Subject, run_with_timeline};
+use splitbrain_term::text::{count, shown};
 
 use super::measure::Measure;
 use crate::campaign::{Control, Plan, each_seed};

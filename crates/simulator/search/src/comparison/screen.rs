@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{count, plural, shown, span, width, wrapped};
 use splitbrain_core::{Injection, Validity};
 use splitbrain_report::chart::{Chart, Panel, same_scale};
 use splitbrain_report::{COLUMNS, Ink, Line, Parting, ROWS, Step, Style, next_lines, write};
 use splitbrain_sim::measures::Amount;
+use splitbrain_term::text::{count, plural, shown, span, width, wrapped};
 
 use super::baseline::Figures;
 use super::measure::Measure;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::show::visible::{count, plural, shown, width, wrapped};
 use splitbrain_core::SharedSort;
 use splitbrain_report::{COLUMNS, Ink, Line, Style, write};
+use splitbrain_term::text::{count, plural, shown, width, wrapped};
 
 use super::points::{NO_ROLE, Point};
 use super::{Coverage, Reached, Total};

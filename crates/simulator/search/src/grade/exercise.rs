@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::NodeId;
 use splitbrain_core::workload::{Workload, read_request};
 use splitbrain_explore::Bounds;
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::Limit;
 use splitbrain_sim::{Config, Duty, Variety};
+use splitbrain_term::text::plural;
 
 use super::Medal;
 

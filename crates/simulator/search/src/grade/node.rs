@@ -15,7 +15,6 @@ use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::{FaultKind, Validity};
 use splitbrain_explore::{Counterexample, ExploreError, Stopped};
 use splitbrain_report::Costs;
@@ -23,6 +22,7 @@ use splitbrain_report::chart::Chart;
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::{Measure, Reading};
 use splitbrain_sim::{Deployed, Detail, FaultPlan, Subject, Variety, run};
+use splitbrain_term::text::plural;
 
 use super::{Attempts, Clusters, Graded, Grader, Proof, Runs, Standing};
 use crate::campaign::{CampaignOptions, Control, Plan, Progress, Report, campaign};

@@ -1,8 +1,8 @@
 //! The report for a node that failed a scripted scenario instead of a simulated run.
 
-use splitbrain_checkers::show::visible::wrapped;
 use splitbrain_core::{Finding, Validity};
 use splitbrain_report::{Ink, Line, page_width, write_within};
+use splitbrain_term::text::wrapped;
 
 use super::rows::medals;
 use super::{Graded, Grader, Medal, Standing};

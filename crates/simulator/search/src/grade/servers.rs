@@ -1,7 +1,7 @@
 //! The screen for a step that is graded by a list of tests of real servers.
 
-use splitbrain_checkers::show::visible::{shown, wrapped};
 use splitbrain_report::{Ink, Line, page_width, write_within};
+use splitbrain_term::text::{shown, wrapped};
 
 use super::rows::{KEPT, by_unit, mark, row};
 use super::{Graded, Grader, Medal, Standing};

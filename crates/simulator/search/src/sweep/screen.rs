@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use splitbrain_checkers::show::visible::{count, plural, shown, span, wrapped};
 use splitbrain_report::chart::{Chart, Panel, short};
 use splitbrain_report::{COLUMNS, Ink, Line, Step, Style, next_lines, write};
 use splitbrain_sim::measures::{Amount, Measure};
+use splitbrain_term::text::{count, plural, shown, span, wrapped};
 
 use super::{Point, Sweep};
 use crate::campaign::{figures, share};

@@ -7,14 +7,13 @@
 mod compared;
 mod measured;
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
-use splitbrain_checkers::show::visible::{count, plural};
 use splitbrain_core::account::Account;
 use splitbrain_core::{Trace, Validity, Verdict, remark};
 use splitbrain_report::{
@@ -22,6 +21,8 @@ use splitbrain_report::{
     Style, all_shapes, evidence, same_as_text, transcript, with_lies_marked,
 };
 use splitbrain_sim::{Effort, Histogram, Recipe, Subject};
+use splitbrain_term::text::{count, plural};
+use splitbrain_term::{write_err, write_out};
 
 use crate::campaign::{CampaignOptions, Control, Failure, Plan, Progress, Report, campaign};
 use crate::coverage::Coverage;
@@ -378,28 +379,5 @@ impl Meter {
         if self.shown.lock().is_ok_and(|shown| shown.is_some()) {
             let _ = write_err("\r\x1b[2K");
         }
-    }
-}
-
-/// Writes to standard output. A closed pipe is not an error.
-///
-/// # Errors
-/// When the text cannot be written.
-pub fn write_out(text: &str) -> io::Result<()> {
-    quietly(io::stdout().lock(), text)
-}
-
-/// Writes to standard error. A closed pipe is not an error.
-///
-/// # Errors
-/// When the text cannot be written.
-pub fn write_err(text: &str) -> io::Result<()> {
-    quietly(io::stderr().lock(), text)
-}
-
-fn quietly(mut to: impl Write, text: &str) -> io::Result<()> {
-    match to.write_all(text.as_bytes()).and_then(|()| to.flush()) {
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        done => done,
     }
 }

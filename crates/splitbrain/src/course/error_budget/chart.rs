@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use splitbrain_checkers::show::visible::{count, plural};
+use splitbrain_term::text::{count, plural};
 
 use super::month::{HOUR, MILLION, Month, SIX_HOURS};
 use super::rules::{Answers, due, rate};

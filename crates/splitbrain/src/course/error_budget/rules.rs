@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use splitbrain_checkers::show::visible::{count, plural};
 use splitbrain_core::Finding;
 use splitbrain_search::task::Thousandths;
+use splitbrain_term::text::{count, plural};
 
 use super::month::{DAY, HOUR, MILLION, Month, SIX_HOURS, Trouble};
 

@@ -1,6 +1,6 @@
 //! A placement as a picture: a bar for the keys of each member, before and after the change.
 
-use splitbrain_checkers::show::visible::{count, plural, shown, width};
+use splitbrain_term::text::{count, plural, shown, width};
 
 use super::change::Change;
 use super::rules::Owners;

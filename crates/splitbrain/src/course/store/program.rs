@@ -7,8 +7,8 @@ use serde::de::DeserializeOwned;
 use splitbrain_core::Node;
 use splitbrain_runner::{Program, Typed};
 use splitbrain_search::task::Task;
-use splitbrain_search::write_out;
 use splitbrain_sim::{Hosted, Subject};
+use splitbrain_term::write_out;
 
 use super::storage::{Storage, WriteAheadLog};
 use super::{Store, scenarios};

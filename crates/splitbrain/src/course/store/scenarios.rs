@@ -18,9 +18,9 @@ mod wire;
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::{plural, shown, wrapped};
 use splitbrain_core::{Finding, Fingerprint};
 use splitbrain_search::grade::{Graded, Grader, Medal, Standing};
+use splitbrain_term::text::{plural, shown, wrapped};
 
 use crate::course::exercise::Simulate;
 pub(crate) use driver::{Factory, factory};

@@ -15,8 +15,8 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Result, bail, ensure};
 use serde_json::json;
-use splitbrain_checkers::show::visible::listed;
-use splitbrain_search::write_out;
+use splitbrain_term::text::listed;
+use splitbrain_term::write_out;
 
 use super::grading::foreign;
 use super::lab::{Lab, paths, placeholders};

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::Result;
+use splitbrain_search::Session;
 use splitbrain_search::grade::Medal;
-use splitbrain_search::{Session, write_err, write_out};
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, write_err, write_out};
 
 use super::analysis::Analysis;
 use super::grading::exam::Exam;

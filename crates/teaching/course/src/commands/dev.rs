@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, Subcommand};
 use splitbrain_builder::workspace::{self, Workspace};
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::{write_err, write_out};
 
 use super::lab;
 use crate::folder::{Folder, exercises};

@@ -10,8 +10,8 @@ use clap::Args;
 use serde_json::json;
 use splitbrain_core::Validity;
 use splitbrain_search::grade::{Graded, Medal, Standing};
-use splitbrain_search::{Session, runs, write_err, write_out};
-use splitbrain_term::Interrupt;
+use splitbrain_search::{Session, runs};
+use splitbrain_term::{Interrupt, write_err, write_out};
 
 use super::grading::exam::Exam;
 use super::grading::foreign::{Foreign, printable};

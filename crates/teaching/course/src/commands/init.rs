@@ -6,7 +6,7 @@ use std::path::Path;
 use std::{env, fs};
 
 use anyhow::{Context, Result, bail};
-use splitbrain_search::write_out;
+use splitbrain_term::write_out;
 
 use super::lab::Lab;
 use super::lab::generated_files::{is_current, write_files};

@@ -29,9 +29,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
-use splitbrain_runner::nearest;
 use splitbrain_search::grade::{Graded, Medal, Standing};
-use splitbrain_search::write_err;
+use splitbrain_term::{nearest, write_err};
 
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use splitbrain_search::write_out;
+use splitbrain_term::write_out;
 
 use super::lab::repairs::{self, NOTE, Repair};
 use super::lab::{Lab, paths};

@@ -43,10 +43,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, bail, ensure};
 use clap::Args;
-use splitbrain_checkers::show::visible::{listed, width};
+use splitbrain_search::Session;
 use splitbrain_search::grade::Medal;
-use splitbrain_search::{Session, write_err};
-use splitbrain_term::Interrupt;
+use splitbrain_term::text::{listed, width};
+use splitbrain_term::{Interrupt, write_err};
 
 use super::grading::cache;
 use super::grading::exam::{Exam, Examined};

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_search::grade::Medal;
+use splitbrain_term::text::plural;
 
 use super::lab::backups::swap;
 use super::lab::shop_files::{ensure_ours, untouched};

@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 use std::ops::RangeInclusive;
 use std::path::Path;
 
-use splitbrain_checkers::show::visible::{count, plural, shown, wrapped};
 use splitbrain_report::{Colour, Style};
 use splitbrain_search::grade::{Graded, Medal, Standing, Without};
 use splitbrain_search::runs;
 use splitbrain_sim::measures::Cost;
+use splitbrain_term::text::{count, plural, shown, wrapped};
 
 use super::grading::build::dependencies;
 use super::grading::outcome::{Outcome, Refused, Step};

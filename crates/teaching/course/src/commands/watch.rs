@@ -26,14 +26,13 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use splitbrain_checkers::show::visible::width;
 use splitbrain_report::Style;
 use splitbrain_run_files::kept::Kept;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Medal, Standing};
-use splitbrain_search::write_out;
 use splitbrain_sim::Choice;
-use splitbrain_term::Interrupt;
+use splitbrain_term::text::width;
+use splitbrain_term::{Interrupt, write_out};
 
 use super::grading::build::dependencies;
 use super::grading::exam::{Exam, Examined};

@@ -5,7 +5,7 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::{width, wrapped};
+use splitbrain_term::text::{width, wrapped};
 
 /// Breaks all lines that are wider than `columns` between words.
 pub(super) fn fold(text: &str, columns: usize) -> String {

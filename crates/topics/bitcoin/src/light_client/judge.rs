@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::{Finding, History, Operation, OperationId, Verdict};
+use splitbrain_term::text::plural;
 
 use super::world::{EPOCH_MS, LAST_EPOCH, WORLD};
 use super::{LightClient, Request, Response};

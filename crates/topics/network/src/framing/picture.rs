@@ -1,6 +1,6 @@
 //! The picture of an input: the frames of the stream, and the calls of the decoder.
 
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 use super::case::{Case, Stream};
 use super::format::{self, Event, PREFIX};

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use splitbrain_checkers::Judge;
-use splitbrain_checkers::show::visible::{count, plural};
 use splitbrain_core::{
     Finding, History, Injection, NodeId, Operation, OperationId, Outcome, Verdict, ms,
 };
+use splitbrain_term::text::{count, plural};
 
 use super::api::{Receipt, Request, Response, SEGMENT_BYTES, Stream, Truth};
 

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode, Stdio};
 
 use splitbrain_core::{caught, us};
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::{write_err, write_out};
 
 use super::host::{self, Host, New};
 use super::wire::{Card, Device};

@@ -6,7 +6,7 @@
 //!             `SUPERVISOR-ORDER`      it does the right things in another order.
 
 use splitbrain::task::Finding;
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 use super::life::{Action, Life, take};
 use super::model::{self, Step};

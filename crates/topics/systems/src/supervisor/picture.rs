@@ -1,7 +1,7 @@
 //! The picture of a life: a row for each step, with the children that run and the restarts that
 //! count.
 
-use splitbrain_checkers::show::visible::wrapped;
+use splitbrain_term::text::wrapped;
 
 use super::judge::first_difference;
 use super::life::{Action, Life};

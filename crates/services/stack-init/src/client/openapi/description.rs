@@ -11,7 +11,7 @@ use openapiv3::ReferenceOr;
 use percent_encoding::percent_decode_str;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
-use splitbrain_histories::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use super::swagger;
 use crate::project::yaml;

@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::messages::http::placeholders;
+use splitbrain_term::text::shown;
 
 use super::description::Description;
 use super::login;

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_stack_model::config::dotenv::Variables;
 use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_model::config::{self, AS_NUMBER, Loader, METHODS};
@@ -19,6 +18,7 @@ use splitbrain_stack_model::messages::http::{
 };
 use splitbrain_stack_run::output::write_out;
 use splitbrain_stack_run::record::snapshot::words;
+use splitbrain_term::text::{listed, shown};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use anyhow::{Context, Result, ensure};
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_stack_model::messages::http::split_origin;
+use splitbrain_term::text::{listed, shown};
 
 use crate::client::exchange::{Exchange, REQUESTS_MAX, Visit};
 

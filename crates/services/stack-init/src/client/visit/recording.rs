@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use splitbrain_histories::show::visible::shown;
 use splitbrain_stack_run::output::write_out;
+use splitbrain_term::text::shown;
 
 use super::journal::Journal;
 use super::proxy::Event;

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use splitbrain_histories::show::visible::{listed, shown};
 use splitbrain_stack_model::config::{Request, RequestList, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::messages::http::{CookieJar, Message, action, expand, split_origin};
@@ -12,6 +11,7 @@ use splitbrain_stack_run::builtin::generated_id;
 use splitbrain_stack_run::races::tables::is_bookkeeping;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::{Halt, LiveSystem, Reply};
+use splitbrain_term::text::{listed, shown};
 
 use super::values::may_be_id;
 use crate::client::exchange::Exchange;

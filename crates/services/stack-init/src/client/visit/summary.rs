@@ -1,11 +1,11 @@
 //! What `init` prints while it records, and about the list that it has added.
 
 use serde_json::Value;
-use splitbrain_histories::show::visible::{listed, plural, shown, width};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_run::output::redacted;
+use splitbrain_term::text::{listed, plural, shown, width};
 
 use super::replay::{Difference, Replay, data_tables};
 use super::translate::Translation;

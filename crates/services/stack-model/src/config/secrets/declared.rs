@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex_lite::Regex;
 use serde_json::Value;
-use splitbrain_runner::text_of;
+use splitbrain_term::decode;
 
 use super::naming::{is_env_file, is_settings_file, is_variable, names_secret};
 use crate::config::dotenv::{self, Variables};
@@ -98,7 +98,7 @@ impl Declared {
         let Ok(bytes) = std::fs::read(path) else { return };
 
         let lossy = || String::from_utf8_lossy(&bytes).into_owned();
-        let decoded = text_of(bytes.clone()).ok();
+        let decoded = decode(bytes.clone()).ok();
         if decoded.is_none() && content == Content::Secret {
             return self.add_binary_secret(&bytes);
         }

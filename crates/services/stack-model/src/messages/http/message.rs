@@ -2,7 +2,7 @@
 
 use httparse::{EMPTY_HEADER, Status};
 use serde_json::{Map, Value};
-use splitbrain_histories::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use super::form::form_decode;
 use super::framing::{Framing, HEADERS_MAX, is_bodiless};

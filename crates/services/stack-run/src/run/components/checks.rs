@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use litemap::LiteMap;
-use splitbrain_histories::show::visible::plural;
 use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::ids::{CheckId, HostId};
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::side_effect::Expectation;
 use splitbrain_stack_model::time::{MS, duration};
+use splitbrain_term::text::plural;
 
 use super::FaultStatus;
 use crate::check::{self, CHECK, CheckResult, Failure, Rows, Tally, tally};

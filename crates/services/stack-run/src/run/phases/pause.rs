@@ -5,12 +5,12 @@
 
 use std::cell::{Cell, RefCell};
 
-use splitbrain_histories::show::visible::{plural, shown};
 use splitbrain_stack_model::config::{Role, client_scripts};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::protocol::Flow;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::time::MS;
+use splitbrain_term::text::{plural, shown};
 
 use super::{new_run, races, run_phases};
 use crate::backend::Backend;

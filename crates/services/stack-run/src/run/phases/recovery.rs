@@ -1,10 +1,10 @@
 //! Waits for the system to recover after its faults.
 
 use litemap::LiteMap;
-use splitbrain_histories::show::visible::listed;
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
+use splitbrain_term::text::listed;
 
 use super::lists::repeat_long_lists;
 use crate::check::recovery::{Assessment, Recovery};

@@ -1,9 +1,9 @@
 //! Handles what programs print: log lines, readiness, and the operations of clients.
 
-use splitbrain_histories::show::visible::shown;
 use splitbrain_machine::wire::DEFAULT_DATE;
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::HostId;
+use splitbrain_term::text::shown;
 
 use super::World;
 use super::launch::READY;

@@ -8,10 +8,10 @@ use std::path::Path;
 use anyhow::Result;
 use serde_json::json;
 use splitbrain_core::Validity;
-use splitbrain_histories::show::visible::{plural, shown, wrapped};
 use splitbrain_search::Session;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_run::output::{write_err, write_file, write_json, write_json_out, write_out};
+use splitbrain_term::text::{plural, shown, wrapped};
 
 use super::merged::{Merged, ranges};
 use super::result_file::Outcome;

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, anyhow};
 use serde::{Deserialize, Serialize};
-use splitbrain_histories::show::visible::count;
 use splitbrain_runner::campaign::Share;
 use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_run::races::shards::SHARDS_MAX;
+use splitbrain_term::text::count;
 
 use crate::options::{Budget, Options, RacePart};
 use crate::search::CYCLE_LENGTH;

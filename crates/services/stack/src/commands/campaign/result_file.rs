@@ -9,10 +9,10 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use splitbrain_histories::show::visible::shown;
 use splitbrain_runner::campaign::parse_result;
 use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
 use splitbrain_stack_model::recipe::migrate;
+use splitbrain_term::text::shown;
 
 use super::identity::{Identity, hash};
 use super::request::whole_cycles;

@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, poll};
-use splitbrain_histories::show::visible::{listed, shown, wrapped};
 use splitbrain_stack_model::time::{SECOND, duration};
 use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::{CommandEvent, Halt, PausedSystem};
+use splitbrain_term::text::{listed, shown, wrapped};
 
 use crate::commands::verdicts::terminal_width;
 use crate::report::COLUMNS;

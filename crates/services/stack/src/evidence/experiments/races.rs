@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_histories::show::visible::{listed, plural};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::recipe::fault::{Probe, Recipe};
@@ -17,6 +16,7 @@ use splitbrain_stack_run::races::observed::{Symptom, Traffic};
 use splitbrain_stack_run::races::trial::{Sighting, Trials};
 use splitbrain_stack_run::record::Call;
 use splitbrain_stack_run::run::{Experiment, Halt, RunResult};
+use splitbrain_term::text::{listed, plural};
 
 use super::Lab;
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, anyhow, bail, ensure};
-use splitbrain_histories::show::visible::listed;
-use splitbrain_runner::nearest;
 use splitbrain_stack_model::config::{Program, Role, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget};
+use splitbrain_term::nearest;
+use splitbrain_term::text::listed;
 
 use super::syntax::{describe, start_ms};
 

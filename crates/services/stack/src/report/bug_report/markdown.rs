@@ -1,6 +1,6 @@
 //! Quotes arbitrary text in GitHub Flavored Markdown.
 
-use splitbrain_histories::show::visible::shown;
+use splitbrain_term::text::shown;
 
 /// A code span on one line.
 pub(super) fn span(text: &str) -> String {

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use splitbrain_core::SharedSort;
-use splitbrain_histories::show::visible::{shown, width};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::recipe::fault::FaultKind;
 use splitbrain_stack_run::record::{EntryKind, FaultEffect, Record};
+use splitbrain_term::text::{shown, width};
 
 use super::incident::{Incident, Outage};
 use super::leaders::Leaders;

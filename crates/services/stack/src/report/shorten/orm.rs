@@ -3,7 +3,7 @@
 //! If the timeline has a similar statement, the values in which the two differ are kept as well,
 //! because those show who overwrote what.
 
-use splitbrain_histories::show::visible::{shown, width};
+use splitbrain_term::text::{shown, width};
 
 /// The clauses that end a list of values or a condition.
 const ENDINGS: [&str; 7] =

@@ -2,8 +2,8 @@
 
 use splitbrain_checkers::show::sheet::{Layer, Paint, Pen};
 use splitbrain_checkers::show::theme::{OTHER_ROLES, ROLES};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::{End, EventId, EventKind, OperationId, SharedSort};
+use splitbrain_term::text::plural;
 
 use super::super::scene::{Span, first_word};
 use super::layout::{RIGHT, Row};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use splitbrain_checkers::show::sheet::Pen;
-use splitbrain_checkers::show::visible::clock;
 use splitbrain_core::{EventId, LaneKind, Time};
+use splitbrain_term::text::clock;
 
 use super::story::{Columns, is_of_network};
 use super::{EDGE, Run, WIDTH, shown};

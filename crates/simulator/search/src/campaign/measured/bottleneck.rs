@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_checkers::show::visible::count;
 use splitbrain_core::NodeId;
 use splitbrain_sim::measures::{Measures, Tally};
+use splitbrain_term::text::count;
 
 /// From this share of the time on, queues grow long.
 const PERCENT_MIN: u64 = 85;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{count, plural, shown, span, wrapped};
 use splitbrain_core::Validity;
 use splitbrain_core::remark::NOT_TESTED;
 use splitbrain_report::{COLUMNS, Ink, Line, Step, next_lines, no_error};
 use splitbrain_sim::measures::{Amount, Measure, Reading, Tally};
+use splitbrain_term::text::{count, plural, shown, span, wrapped};
 
 use super::bottleneck::bottleneck;
 use super::{Report, Shown, caption, takes_time, value};

@@ -7,12 +7,12 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use splitbrain_checkers::show::visible::count;
 use splitbrain_core::{NodeId, Validity};
 use splitbrain_report::chart::Chart;
 use splitbrain_report::{Ink, Line};
 use splitbrain_sim::measures::{LIMIT_MISSED, Limit, Measure, Measures, Reading};
 use splitbrain_sim::{Detail, Effort, Recipe, RecipeError, Subject, run};
+use splitbrain_term::text::count;
 
 use crate::campaign::{Failure, Plan, Report, shrink_failure};
 use crate::grade::Clusters;

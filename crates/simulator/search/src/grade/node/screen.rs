@@ -6,13 +6,13 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::{plural, span, width, wrapped};
 use splitbrain_core::{SharedSort, Validity, Verdict};
 use splitbrain_report::chart::Chart;
 use splitbrain_report::{
     Costs, Counts, Evidence, Ink, Line, Page, Screen, page_width, write_within,
 };
 use splitbrain_sim::measures::{Measure, Reading};
+use splitbrain_term::text::{plural, span, width, wrapped};
 
 use super::missed::Missed;
 use crate::campaign::Report;

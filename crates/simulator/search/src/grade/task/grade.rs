@@ -6,11 +6,11 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
 use splitbrain_report::{Line, page_width, write_within};
 use splitbrain_sim::Variety;
 use splitbrain_sim::measures::{Amount, Limit, Reading};
+use splitbrain_term::text::plural;
 
 use super::search::{Found, search, smallest_failure, smallest_with};
 use super::{Draw, Task, screen};

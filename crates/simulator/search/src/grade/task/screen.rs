@@ -1,8 +1,8 @@
 //! The result of testing a function on one screen: the finding or the medals, and the picture.
 
-use splitbrain_checkers::show::visible::{plural, shown, wrapped};
 use splitbrain_core::Finding;
 use splitbrain_report::{Ink, Line};
+use splitbrain_term::text::{plural, shown, wrapped};
 
 use super::Draw;
 use crate::grade::rows::{KEPT, by_unit, mark, row};

@@ -5,8 +5,9 @@ use std::sync::atomic::AtomicBool;
 use serde_json::json;
 use splitbrain_report::Step;
 use splitbrain_sim::{Recipe, Subject};
+use splitbrain_term::{write_err, write_out};
 
-use super::{Meter, Session, write_err, write_out};
+use super::{Meter, Session};
 use crate::campaign::{Control, Plan};
 use crate::comparison::{Baseline, Comparison};
 use crate::terminal::runs;

@@ -3,11 +3,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use splitbrain_checkers::show::visible::clock;
 use splitbrain_report::{Page, Step, evidence, transcript, write};
 use splitbrain_sim::Subject;
+use splitbrain_term::text::clock;
+use splitbrain_term::write_out;
 
-use super::{Session, write_out};
+use super::Session;
 use crate::campaign::Report;
 use crate::terminal::runs::{self, Keep};
 use crate::terminal::session_error::SessionError;

@@ -22,8 +22,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Fingerprint;
+use splitbrain_term::text::plural;
 
 use super::driver::Factory;
 use super::message::Message;

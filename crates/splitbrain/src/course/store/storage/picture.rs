@@ -1,6 +1,6 @@
 //! The picture of a failure: for each life its calls, its crash, and a file before and after.
 
-use splitbrain_checkers::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use super::crash::{BLOCK, Crash, Tail};
 use super::disk::{Change, Disk, File, Operation};

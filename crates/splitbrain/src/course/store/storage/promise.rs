@@ -1,6 +1,6 @@
 //! What a log has promised, and the rules for the records that it recovers.
 
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 /// The id of a finding, and its sentence.
 pub(super) type Breach = (&'static str, String);

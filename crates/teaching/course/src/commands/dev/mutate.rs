@@ -22,9 +22,9 @@ use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use splitbrain_builder::process::{self, Excess, Patience, UNHEARD};
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_search::grade::{Graded, Medal, Standing};
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::text::shown;
+use splitbrain_term::{write_err, write_out};
 
 use super::mutations::{Slip, slips};
 use super::sources;

@@ -18,12 +18,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use splitbrain_builder::process::MEMORY_MAX;
 use splitbrain_builder::workspace;
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::caught;
 use splitbrain_run_files::kept::Kept;
 use splitbrain_search::grade::{Exercise, Graded, Medal, Standing};
-use splitbrain_search::{runs, write_err};
+use splitbrain_search::runs;
 use splitbrain_sim::measures::Reading;
+use splitbrain_term::text::shown;
+use splitbrain_term::write_err;
 
 use super::sandbox::{Confinement, Rights};
 use crate::commands::lab::snapshot::{Links, Snapshot};

@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result};
 use splitbrain_builder::process::{self, Excess, Lines, Patience};
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_report::{Colour, Style};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Exercise, Graded, Grader, Learner, PROGRESS};
+use splitbrain_term::text::shown;
 
 use super::foreign::{self, Foreign};
 use super::outcome::{ENDLESS, Outcome, Step, last_lines};

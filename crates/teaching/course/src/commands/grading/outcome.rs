@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_search::grade::{Graded, Medal, Standing};
+use splitbrain_term::text::shown;
 
 /// The result of grading a program.
 #[derive(Clone, Debug)]

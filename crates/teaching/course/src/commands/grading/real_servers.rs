@@ -24,8 +24,8 @@ use anyhow::{Error, Result, ensure};
 use splitbrain_core::Validity;
 use splitbrain_search::grade::servers::{Row, screen};
 use splitbrain_search::grade::{Attempts, Exercise, Graded, Grader, Medal, Standing};
-use splitbrain_search::write_err;
 use splitbrain_sim::measures::{Amount, Reading};
+use splitbrain_term::write_err;
 
 use crate::folder::Folder;
 use crate::trials::{Run, Trial};

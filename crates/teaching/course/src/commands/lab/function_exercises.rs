@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_search::grade::Clusters;
 use splitbrain_sim::Variety;
+use splitbrain_term::text::plural;
 
 use crate::project::lessons;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use splitbrain_search::write_err;
+use splitbrain_term::write_err;
 
 use super::edition::Edition;
 use super::instructions::{readme, stage_text, write_bug_list};

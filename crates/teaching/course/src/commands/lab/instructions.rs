@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use anyhow::Result;
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_search::grade::{Clusters, Exercise, Medal, Proof};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::measures::Limit;
 use splitbrain_sim::{FaultPlan, Variety};
+use splitbrain_term::text::plural;
 
 use super::paths;
 use crate::folder::Folder;

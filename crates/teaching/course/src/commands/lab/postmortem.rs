@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use splitbrain_checkers::show::visible::{listed, shown};
+use splitbrain_term::text::{listed, shown};
 
 use super::{paths, placeholders};
 use crate::folder::Folder;

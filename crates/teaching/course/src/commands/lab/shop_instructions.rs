@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 use super::instructions::named_limits;
 use crate::folder::Folder;

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 use etcetera::BaseStrategy;
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::Fingerprint;
-use splitbrain_search::write_err;
+use splitbrain_term::text::shown;
+use splitbrain_term::write_err;
 
 /// A command's description is cut off here. Its start names the program.
 const NAME_LENGTH_MAX: usize = 1_000;

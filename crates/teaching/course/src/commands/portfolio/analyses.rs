@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
 use pulldown_cmark::{Event, LinkType, Tag, TagEnd};
-use splitbrain_checkers::show::visible::shown;
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::text::shown;
+use splitbrain_term::{write_err, write_out};
 
 use super::markdown::text;
 use crate::commands::analysis::{

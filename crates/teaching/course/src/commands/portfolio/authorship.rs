@@ -12,8 +12,8 @@ use std::fmt;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use splitbrain_checkers::show::visible::count;
 use splitbrain_core::Fingerprint;
+use splitbrain_term::text::count;
 
 use super::tokens::{self, Token};
 use crate::commands::lab::edition::{Edition, archive};

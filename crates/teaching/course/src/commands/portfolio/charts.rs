@@ -5,9 +5,9 @@ use std::fs;
 
 use anyhow::{Context, Result};
 use splitbrain_checkers::show::sheet::{self, Layer, Paint, Pen, Sheet};
-use splitbrain_checkers::show::visible::count;
 use splitbrain_search::grade::Clusters;
 use splitbrain_sim::{Cluster, Recipe, RecipeError, Subject, draw_deployed};
+use splitbrain_term::text::count;
 
 use super::claims::Claims;
 use crate::commands::grading::rerun::Rerun;

@@ -12,9 +12,9 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 use pulldown_cmark::{Event, Tag};
 use splitbrain_builder::workspace;
-use splitbrain_checkers::show::visible::count;
 use splitbrain_search::grade::Medal;
-use splitbrain_search::write_err;
+use splitbrain_term::text::count;
+use splitbrain_term::write_err;
 
 use super::claims::{Claims, fingerprint};
 use super::export_files::{self, INDEX, OURS, REPORT};

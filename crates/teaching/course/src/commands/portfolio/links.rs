@@ -12,8 +12,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use pulldown_cmark::{Event, LinkType, Tag};
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_search::runs::RUNS;
+use splitbrain_term::text::shown;
 
 use super::repository::IgnoreRules;
 use super::{PAGE, design_notes, markdown};

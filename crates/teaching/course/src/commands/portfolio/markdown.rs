@@ -12,7 +12,7 @@ use std::path::Path;
 
 use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd, html};
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_checkers::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use crate::commands::grading::foreign;
 

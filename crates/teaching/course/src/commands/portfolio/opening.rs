@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::{count, listed, plural};
+use splitbrain_term::text::{count, listed, plural};
 
 use super::highlight::Highlight;
 use super::markdown::text;

@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 
 use splitbrain_checkers::show::document;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_search::grade::Medal;
 use splitbrain_sim::measures::{Amount, Reading};
+use splitbrain_term::text::plural;
 
 use super::claims::{Claim, Claims};
 use crate::project::lessons;

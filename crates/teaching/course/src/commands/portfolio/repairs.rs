@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use splitbrain_checkers::show::title;
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 use super::design_notes;
 use super::highlight::Highlight;

@@ -12,9 +12,9 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use splitbrain_checkers::show::visible::{count, plural, shown};
 use splitbrain_scaling::MODEL_VERSION;
-use splitbrain_search::write_out;
+use splitbrain_term::text::{count, plural, shown};
+use splitbrain_term::write_out;
 
 use super::highlight::Highlight;
 use super::markdown::text;

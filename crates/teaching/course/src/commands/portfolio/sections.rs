@@ -7,9 +7,9 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::{count, listed};
 use splitbrain_search::grade::Medal;
 use splitbrain_sim::measures::Reading;
+use splitbrain_term::text::{count, listed};
 
 use super::authorship::{Share, is_our_text};
 use super::claims::{Claim, Claims};

@@ -12,9 +12,9 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
-use splitbrain_search::{write_err, write_out};
+use splitbrain_term::text::plural;
+use splitbrain_term::{write_err, write_out};
 
 use super::highlight::Highlight;
 use super::markdown::{anchor, text};

@@ -11,10 +11,10 @@ use std::{fmt, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use splitbrain_checkers::show::visible::{plural, shown};
+use splitbrain_search::Session;
 use splitbrain_search::grade::{Graded, Medal, Standing};
-use splitbrain_search::{Session, write_err, write_out};
-use splitbrain_term::Interrupt;
+use splitbrain_term::text::{plural, shown};
+use splitbrain_term::{Interrupt, write_err, write_out};
 
 use super::authorship::Share;
 use super::claims::{Claim, Claims, fingerprint};

@@ -4,8 +4,8 @@ pub(crate) mod path;
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_search::grade::Medal;
+use splitbrain_term::text::plural;
 
 use super::route::{self, Route};
 use crate::commands::analysis::{Analysis, DIRECTORY, GUIDED};

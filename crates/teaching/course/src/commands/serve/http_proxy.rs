@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
-use splitbrain_search::write_err;
+use splitbrain_term::write_err;
 
 use super::node::with_main;
 use crate::commands::grading::encoded_messages::{ENCODED, PLAIN};

@@ -11,7 +11,8 @@ use anyhow::{Context, Result, bail, ensure};
 use nix::sys::signal::Signal;
 use splitbrain_core::{NodeId, ms};
 use splitbrain_process::Group;
-use splitbrain_search::{Session, write_out};
+use splitbrain_search::Session;
+use splitbrain_term::write_out;
 
 use crate::commands::grading::build::Build;
 use crate::commands::grading::outcome::Outcome;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
+use splitbrain_term::text::plural;
 
 const EXAMPLES: usize = 2;
 const DIVERGED: &str =

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_checkers::show::visible::listed;
 use splitbrain_core::Validity;
+use splitbrain_term::text::listed;
 
 use super::audit::Problem;
 use super::cause::{Cause, Condition, Drill};

@@ -8,8 +8,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::json;
 use splitbrain_core::{Validity, quantity};
-use splitbrain_search::{write_err, write_out};
-use splitbrain_term::Interrupt;
+use splitbrain_term::{Interrupt, write_err, write_out};
 
 use super::answer_sheet::answer_sheet;
 use super::consent;

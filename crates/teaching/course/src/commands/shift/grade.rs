@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Result, ensure};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::{Fingerprint, Validity};
+use splitbrain_term::text::plural;
 
 use super::audit::{Audit, Comparison, Grade};
 use super::cause::embedded_files;

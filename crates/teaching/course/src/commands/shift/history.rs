@@ -6,7 +6,7 @@ use std::{fmt, fs};
 
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::plural;
+use splitbrain_term::text::plural;
 
 use super::seeds;
 use crate::commands::grading::foreign;

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
 use console::{Key, Term};
-use splitbrain_checkers::show::visible::{shown, width};
-use splitbrain_search::write_out;
+use splitbrain_term::text::{shown, width};
+use splitbrain_term::write_out;
 
 use super::journal::TEXT_BYTES_MAX;
 

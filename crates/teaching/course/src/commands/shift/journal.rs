@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::show::visible::shown;
 use splitbrain_core::quantity;
+use splitbrain_term::text::shown;
 
 use super::code::Code;
 use super::diagnosis::{CAUSES_MAX, Diagnosis, EVIDENCE_MAX};

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 
 use anyhow::{Result, bail, ensure};
 use serde_json::{Value, json};
-use splitbrain_checkers::show::visible::listed;
+use splitbrain_term::text::listed;
 
 use super::audit::Audit;
 use super::cause::embedded;

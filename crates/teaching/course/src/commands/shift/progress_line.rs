@@ -1,6 +1,7 @@
 //! A line on the terminal that says what the learner is waiting for.
 
-use splitbrain_search::{Session, write_err};
+use splitbrain_search::Session;
+use splitbrain_term::write_err;
 
 use crate::commands::{page_columns, wrap};
 

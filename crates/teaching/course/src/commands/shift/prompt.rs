@@ -8,8 +8,9 @@ use std::process;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, bail, ensure};
-use splitbrain_checkers::show::visible::{listed, shown};
-use splitbrain_search::{runs, write_out};
+use splitbrain_search::runs;
+use splitbrain_term::text::{listed, shown};
+use splitbrain_term::write_out;
 
 use super::code::Code;
 use super::consent::{self, Recorder};

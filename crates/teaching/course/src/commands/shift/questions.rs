@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use anyhow::Result;
-use splitbrain_checkers::show::visible::shown;
-use splitbrain_search::write_out;
+use splitbrain_term::text::shown;
+use splitbrain_term::write_out;
 
 use super::diagnosis::{CAUSES_MAX, Diagnosis, EVIDENCE_MAX};
 use super::input::{Input, Line};

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use anyhow::Result;
-use splitbrain_checkers::show::visible::{plural, shown};
-use splitbrain_search::write_out;
+use splitbrain_term::text::{plural, shown};
+use splitbrain_term::write_out;
 
 use super::audit::{Audit, Comparison};
 use super::checklist::Checklist;

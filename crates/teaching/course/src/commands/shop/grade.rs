@@ -5,12 +5,12 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Error, Result, bail};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Attempts, Graded, Grader, Learner, Standing};
 use splitbrain_search::runs;
 use splitbrain_sim::measures::{Amount, Reading};
+use splitbrain_term::text::plural;
 
 use super::screen::Screen;
 use super::system_test::{Calm, Found, Runs, Test, Told};

@@ -2,11 +2,11 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::{shown, width, wrapped};
 use splitbrain_core::Validity;
 use splitbrain_report::Colour;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Graded, Grader, Medal, Standing};
+use splitbrain_term::text::{shown, width, wrapped};
 
 const BAD: &str = "1;31";
 const GOOD: &str = "1;32";

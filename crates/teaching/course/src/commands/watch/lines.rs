@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::visible::width;
 use splitbrain_report::{Colour, Style};
+use splitbrain_term::text::width;
 
 /// The text, bold where there is colour.
 pub(super) fn strong(text: &str, style: Style) -> String {

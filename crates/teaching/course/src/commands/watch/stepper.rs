@@ -11,11 +11,11 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use splitbrain_checkers::show::visible::{shown, source, width, wrapped};
 use splitbrain_core::{EventId, EventKind, NodeId};
 use splitbrain_report::{Evidence, RunStep, StepShapes, Style, signs, steps, with_lies_marked};
 use splitbrain_run_files::kept::Kept;
 use splitbrain_sim::{Choice, Recorded};
+use splitbrain_term::text::{shown, source, width, wrapped};
 
 use super::keys::{Key, Size};
 use super::lines::{cut, keys_of, strong};

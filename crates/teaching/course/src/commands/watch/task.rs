@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use splitbrain_checkers::show::visible::shown;
+use splitbrain_term::text::shown;
 
 use crate::commands::lab::edition::Edition;
 use crate::commands::lab::snapshot::Snapshot;

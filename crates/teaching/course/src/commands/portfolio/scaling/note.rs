@@ -3,7 +3,7 @@
 //! Only the design code, the game's model and the reasoning are read. The note's tables are
 //! ignored, because anyone can edit them.
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, bail};
 
 use crate::commands::lab::placeholders;
 use crate::commands::portfolio::design_notes;
@@ -24,7 +24,7 @@ pub struct DesignNote {
 impl DesignNote {
     /// Parses a note in UTF-8, or in UTF-16 with a byte order mark.
     pub fn parse(bytes: Vec<u8>) -> Result<Self> {
-        let text = splitbrain_runner::text_of(bytes).map_err(|why| anyhow!(why))?;
+        let text = splitbrain_term::decode(bytes)?;
         if text.contains('\0') {
             bail!("its text encoding is not supported; save it as UTF-8");
         }

@@ -5,7 +5,7 @@
 #![expect(clippy::float_arithmetic, reason = "positions in a picture")]
 
 use splitbrain_checkers::show::sheet::{self, Layer, Paint, Pen, Sheet};
-use splitbrain_checkers::show::visible::count;
+use splitbrain_term::text::count;
 
 const TITLE: &str = "Customers harmed";
 const OWN_LABEL: &str = "with me on call";

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use pulldown_cmark::{Event, TagEnd};
-use splitbrain_checkers::show::visible::{count, listed, plural, shown};
+use splitbrain_term::text::{count, listed, plural, shown};
 
 use super::chart::{self, Harm};
 use crate::commands::analysis::section_events;

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_checkers::show::visible::{plural, shown, wrapped};
 use splitbrain_runner::columns::COLUMNS;
+use splitbrain_term::text::{plural, shown, wrapped};
 
 use super::dashboard::Dashboard;
 use super::metrics::Chart;

@@ -4,11 +4,11 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Error, Result};
-use splitbrain_checkers::show::visible::plural;
 use splitbrain_core::Validity;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Attempts, Graded, Grader, Learner, Standing};
 use splitbrain_sim::measures::Reading;
+use splitbrain_term::text::plural;
 
 use super::run::{Run, Runner};
 use crate::commands::columns;

@@ -5,10 +5,10 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use serde_json::json;
-use splitbrain_checkers::show::visible::listed;
+use splitbrain_search::Session;
 use splitbrain_search::grade::Medal;
-use splitbrain_search::{Session, write_out};
-use splitbrain_term::Interrupt;
+use splitbrain_term::text::listed;
+use splitbrain_term::{Interrupt, write_out};
 
 use super::dashboard::Dashboard;
 use super::run::{Run, Runner};

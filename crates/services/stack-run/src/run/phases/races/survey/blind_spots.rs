@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_histories::show::visible::listed;
 use splitbrain_machine::wire::DISK;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Rule, System};
+use splitbrain_term::text::listed;
 
 use crate::races::gaps::some_of;
 use crate::races::objects::is_login;

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use splitbrain_checkers::show::visible::{plural, shown, width, wrapped};
 use splitbrain_runner::columns::COLUMNS;
+use splitbrain_term::text::{plural, shown, width, wrapped};
 
 use super::{Machine, Monitor};
 use crate::commands::shop::incident::evidence::seconds;

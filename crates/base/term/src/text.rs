@@ -1,27 +1,35 @@
-//! Makes texts from nodes safe to display.
+//! Makes text safe to display, fits it into columns, and formats numbers for people.
 //!
-//! PROBLEM     A node under test chooses the names of its messages and the text of its notes. A
-//!             terminal obeys escape sequences, a bidi override reverses a line, and a megabyte of
-//!             text hides the cause.
-//! IDEA        Every text passes through [`shown`]. It replaces each character without a visible
-//!             glyph by its number (`\u{202e}`), and cuts off a text that is too long with an
-//!             ellipsis.
-//! RULES       No more of a text is read than is shown. Width is counted in terminal columns.
-//! CAVEATS     Combining marks are replaced by their numbers, too: many of them on one letter would
-//!             cover other lines.
+//! A node under test chooses the names of its messages and the text of its notes. A terminal obeys
+//! escape sequences, a bidi override reverses a line, and a megabyte of text hides the cause. So
+//! all such text passes through [`shown`], which replaces each character without a visible glyph by
+//! its number (`\u{202e}`), and cuts off the rest with an ellipsis. It reads no more than it shows.
 
 use std::time::Duration;
 
 use splitbrain_core::Time;
+use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
+use unicode_width::UnicodeWidthChar as _;
+
+/// Scripts such as Thai put a few marks on one letter. More of them would cover other lines.
+const MARKS_MAX: usize = 3;
 
 /// Returns at most `columns` columns of the text, with an ellipsis if it was cut off.
 pub fn shown(text: &str, columns: usize) -> String {
     let mut out = String::new();
     let mut used = 0;
     let mut room_for_ellipsis = 0;
+    let mut marks = 0;
+
     for char in text.chars() {
         let at = out.len();
-        spell(char, &mut out);
+        marks = if char.width() == Some(0) { marks + 1 } else { 0 };
+        if marks > MARKS_MAX {
+            out.extend(char.escape_unicode());
+        } else {
+            spell(char, &mut out);
+        }
+
         used += width(&out[at..]);
         if used > columns {
             out.truncate(room_for_ellipsis);
@@ -43,9 +51,7 @@ fn spell(char: char, out: &mut String) {
         '\n' => out.push_str("\\n"),
         '\t' => out.push_str("\\t"),
         '\r' => out.push_str("\\r"),
-        _ if char.is_control() || is_invisible(char) => {
-            out.push_str(&format!("\\u{{{:x}}}", u32::from(char)));
-        }
+        _ if char.is_control() || is_invisible(char) => out.extend(char.escape_unicode()),
         _ => out.push(char),
     }
 }
@@ -53,7 +59,7 @@ fn spell(char: char, out: &mut String) {
 /// Whether the character is invisible or changes how its neighbours are shown: joiners, direction
 /// marks, separators, combining marks, variation selectors, tags, and private and unassigned
 /// characters at the end of the planes.
-const fn is_invisible(char: char) -> bool {
+pub const fn is_invisible(char: char) -> bool {
     matches!(char as u32,
         0xAD | 0x300..=0x36F | 0x483..=0x489 | 0x591..=0x5BD | 0x610..=0x61C | 0x64B..=0x65F
         | 0x115F..=0x1160 | 0x17B4..=0x17B5 | 0x180B..=0x180F | 0x1AB0..=0x1AFF | 0x1DC0..=0x1DFF
@@ -62,46 +68,33 @@ const fn is_invisible(char: char) -> bool {
         | 0xFFFE..=0xFFFF | 0x1D173..=0x1D17A | 0xE0000..=0x10_FFFF)
 }
 
-/// The number of terminal columns of the character: two for East Asian characters and for pictures.
-const fn columns_of(char: char) -> usize {
-    match char as u32 {
-        0x1100..=0x115F
-        | 0x2E80..=0x303E
-        | 0x3041..=0xA4CF
-        | 0xA960..=0xA97C
-        | 0xAC00..=0xD7A3
-        | 0xF900..=0xFAFF
-        | 0xFE30..=0xFE6F
-        | 0xFF01..=0xFF60
-        | 0xFFE0..=0xFFE6
-        | 0x1F300..=0x1FAFF
-        | 0x20000..=0x3FFFD => 2,
-        _ => 1,
-    }
-}
-
 /// The number of terminal columns of a text that [`shown`] returned.
 pub fn width(text: &str) -> usize {
-    text.chars().map(columns_of).sum()
+    // Adding up characters keeps the width of a line equal to the sum of its pieces.
+    text.chars().map(|char| char.width().unwrap_or(1)).sum()
+}
+
+/// Breaks text at spaces into lines of at most `columns` columns, including their indents. Nothing
+/// is escaped or cut, so a word that is longer than a line sticks out.
+pub fn wrap(text: &str, columns: usize, first_indent: &str, indent: &str) -> Vec<String> {
+    // The defaults depend on features, which any other package in a user's build can turn on.
+    let options = Options::new(columns)
+        .wrap_algorithm(WrapAlgorithm::FirstFit)
+        .word_separator(WordSeparator::AsciiSpace)
+        .word_splitter(WordSplitter::NoHyphenation)
+        .break_words(false)
+        .initial_indent(first_indent)
+        .subsequent_indent(indent);
+
+    textwrap::wrap(text, options).into_iter().map(String::from).collect()
 }
 
 /// Splits the text into lines of at most `columns` columns, between words if possible. At most
 /// `lines` lines are returned; the rest is cut off.
 pub fn wrapped(text: &str, columns: usize, lines: usize) -> Vec<String> {
     let text = shown(text, columns * lines);
-    let mut out: Vec<String> = vec![String::new()];
-    for word in text.split(' ') {
-        let last = out.len() - 1;
-        let line = &mut out[last];
-        if line.is_empty() {
-            line.push_str(word);
-        } else if width(line) + 1 + width(word) <= columns {
-            line.push(' ');
-            line.push_str(word);
-        } else {
-            out.push(word.into());
-        }
-    }
+    let mut out = wrap(text.trim_start_matches(' '), columns, "", "");
+
     if out.len() > lines {
         out.truncate(lines);
         if let Some(last) = out.last_mut() {
@@ -217,6 +210,20 @@ mod tests {
     fn wraps_between_words() {
         assert_eq!(wrapped("one two three", 8, 3), ["one two", "three"]);
         assert_eq!(wrapped("one two three four", 8, 2), ["one two", "three f…"]);
+    }
+
+    #[test]
+    fn wrapping_keeps_options_and_long_words_whole() {
+        assert_eq!(wrap("use --time-limit", 12, "- ", "  "), ["- use", "  --time-limit"]);
+        assert_eq!(wrap("日本語 日本語 x", 8, "", ""), ["日本語", "日本語 x"]);
+    }
+
+    #[test]
+    fn marks_take_no_column_unless_they_pile_up() {
+        assert_eq!((shown("ที่", 1), width("ที่"), width("✅")), ("ที่".into(), 1, 2));
+
+        let pile = format!("ท{}", "\u{e35}".repeat(1 << 20));
+        assert_eq!(shown(&pile, 9), "ท\u{e35}\u{e35}\u{e35}\\u{e35}…");
     }
 
     #[test]
