@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result};
 use splitbrain_builder::{Node, Program};
 use splitbrain_search::Session;
-use splitbrain_term::{Interrupt, write_err};
+use splitbrain_term::{Interrupt, show_status, write_err};
 
 const FIRST_TIME: &str =
     "Compiling this node's library (first use only; up to two minutes on two cores).\n";
@@ -25,7 +25,7 @@ pub(crate) fn build(name: &str, notice: &str, program: &Program) -> Result<PathB
     }
     let interrupt = Interrupt::on_signals()?;
     let is_watched = Session::here(false).progress;
-    let show = |text: &str| _ = is_watched.then(|| write_err(&format!("\r\x1b[2K{text}")));
+    let show = |text: &str| _ = is_watched.then(|| show_status(text));
     let is_announced = AtomicBool::new(false);
     let progress = |done, of| {
         if !is_announced.swap(true, Ordering::Relaxed) {

@@ -7,16 +7,14 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use console::Term;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_term::text::wrapped;
-use splitbrain_term::write_out;
+use splitbrain_term::{terminal_rows, write_out};
 
 /// Prints a text, page by page if it does not fit on the terminal.
 pub(crate) fn print(text: &str) -> std::io::Result<()> {
-    let term = Term::stdout();
-    let is_long = text.lines().count() >= usize::from(term.size().0);
-    if term.is_term() && is_long && with_pager(text) { Ok(()) } else { write_out(text) }
+    let is_long = terminal_rows().is_some_and(|rows| text.lines().count() >= rows);
+    if is_long && with_pager(text) { Ok(()) } else { write_out(text) }
 }
 
 /// The settings for `less` are those of git: one page is only printed, and colours stay.

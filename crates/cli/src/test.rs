@@ -19,7 +19,7 @@ use splitbrain_maelstrom::{Interrupt, Log, Refusals, Report, TestOptions, TestRu
 use splitbrain_report::{CAUSES, Counts, Evidence, Latency, Metrics, Page, Requests, Screen, Step};
 use splitbrain_search::{Keep, Session, runs};
 use splitbrain_term::text::shown;
-use splitbrain_term::{write_err, write_out};
+use splitbrain_term::{CLEAR_LINE, write_err, write_out};
 
 use crate::options::test::Stray;
 use crate::options::test::Test;
@@ -365,9 +365,9 @@ impl Meter {
                 self.waiting = Some((text, since));
                 return;
             }
-            Report::Phase(phase) if self.on => format!("\r\x1b[2K{phase} ..."),
+            Report::Phase(phase) if self.on => format!("{CLEAR_LINE}{phase} ..."),
             Report::Progress { at, operations, messages } => match &mut self.waiting {
-                Some((text, _)) if self.on => format!("\r\x1b[2K{text}"),
+                Some((text, _)) if self.on => format!("{CLEAR_LINE}{text}"),
                 Some((text, since)) => {
                     if self.told || at - *since.get_or_insert(at) < PATIENCE {
                         return;
@@ -376,7 +376,7 @@ impl Meter {
                     format!("{text}\n")
                 }
                 None if self.on => format!(
-                    "\r\x1b[2K{} of {} s · {operations} operations · {messages} messages",
+                    "{CLEAR_LINE}{} of {} s · {operations} operations · {messages} messages",
                     at.as_millis() / 1_000,
                     self.seconds
                 ),
@@ -391,7 +391,7 @@ impl Meter {
     }
 
     const fn fresh(&self) -> &'static str {
-        if self.on { "\r\x1b[2K" } else { "" }
+        if self.on { CLEAR_LINE } else { "" }
     }
 
     fn clear(&self) {

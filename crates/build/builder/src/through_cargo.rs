@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
+use splitbrain_term::CLEAR_LINE;
 use toml::{Table, Value};
 
 use crate::workspace::{self, Workspace};
@@ -37,7 +38,7 @@ pub fn announce(why: &str) -> Result<()> {
     if let Ok(mut kept) = File::create_new(&file) {
         kept.write_all(why.as_bytes())?;
         // A line of progress may be under way.
-        let erase = if io::stderr().is_terminal() { "\r\x1b[2K" } else { "" };
+        let erase = if io::stderr().is_terminal() { CLEAR_LINE } else { "" };
         write!(
             io::stderr(),
             "{erase}Calling rustc directly failed, so your nodes will be built with cargo. The \

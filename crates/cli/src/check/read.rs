@@ -18,7 +18,7 @@ use splitbrain_histories::object::{Fact, Object, Question, Stream, shown};
 use splitbrain_histories::show::Shown;
 use splitbrain_histories::{FileError, Format, Limits, Record, Records};
 use splitbrain_term::text::count;
-use splitbrain_term::write_err;
+use splitbrain_term::{clear_status, show_status};
 
 use crate::options::check::Reading;
 
@@ -437,8 +437,8 @@ impl Progress {
         self.last = Some(Instant::now());
         let rate = u128::from(position) / elapsed.as_micros().max(1);
         let of = self.bytes.map_or(String::new(), |bytes| format!(" of {}", count(bytes >> 20)));
-        let _ = write_err(&format!(
-            "\r\x1b[2K{}{of} MB · {rate} MB/s · {} operations",
+        show_status(&format!(
+            "{}{of} MB · {rate} MB/s · {} operations",
             count(position >> 20),
             count(operations as u64)
         ));
@@ -446,7 +446,7 @@ impl Progress {
 
     fn clear(&self) {
         if self.last.is_some() {
-            let _ = write_err("\r\x1b[2K");
+            clear_status();
         }
     }
 }

@@ -10,7 +10,7 @@ use splitbrain_report::Colour;
 use splitbrain_runner::columns::entry;
 use splitbrain_runner::play::Told;
 use splitbrain_search::Session;
-use splitbrain_term::write_out;
+use splitbrain_term::{CLEAR_LINE, write_out};
 
 use crate::lab::LAB;
 use crate::nodes::{self, Job};
@@ -154,7 +154,7 @@ pub(super) fn turn_pages(pages: &[String]) -> Result<()> {
 fn goes_on(term: &Term) -> Result<bool> {
     write_out("\n  any key: next   q: quit")?;
     let key = term.read_key();
-    write_out("\r\x1b[2K\x1b[1A")?;
+    write_out(&format!("{CLEAR_LINE}\x1b[1A"))?;
     Ok(!matches!(key, Ok(Key::Char('q') | Key::Escape | Key::CtrlC) | Err(_)))
 }
 

@@ -16,7 +16,7 @@ use splitbrain_runner::{Command, SHRINK_OF_PROCESSES, watched};
 use splitbrain_search::{CampaignOptions, Control, Plan, Session, SessionError, campaign};
 use splitbrain_sim::{Config, Links, Processes, Recipe, Subject, Variety};
 use splitbrain_term::text::{shown, wrapped};
-use splitbrain_term::{write_err, write_out};
+use splitbrain_term::{CLEAR_LINE, write_err, write_out};
 
 use super::{Test, reset, simulated};
 use crate::nodes;
@@ -137,7 +137,7 @@ impl Visit for InVirtualTime<'_> {
 
 /// Prints a finding before it is shrunk, which can take minutes for a slow program.
 fn print_early(seed: u64, finding: &Finding, session: &Session) {
-    let erase = if session.progress { "\r\x1b[2K" } else { "" };
+    let erase = if session.progress { CLEAR_LINE } else { "" };
     let sentence = wrapped(&shown(&finding.sentence, 400), 78, 3).join("\n  ");
     // The verdict repeats the finding, so a failed write loses nothing.
     let _ = write_err(&format!(

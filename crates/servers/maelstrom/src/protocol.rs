@@ -17,6 +17,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use splitbrain_core::Key;
 use splitbrain_core::workload::{Draw, Workload};
+use splitbrain_term::text::is_invisible;
 
 /// An example of a message, for error texts.
 pub const EXAMPLE: &str = r#"{"src":"n1","dest":"n2","body":{"type":"hello"}}"#;
@@ -220,15 +221,6 @@ pub fn shown(bytes: &[u8]) -> String {
     }
     let (head, tail) = (&bytes[..HEAD], &bytes[bytes.len() - TAIL..]);
     format!("{} … {} ({} bytes in all)", escaped(head), escaped(tail), bytes.len())
-}
-
-/// Whether a character changes the direction of the text or has no width. Such characters could
-/// hide what a line really says.
-const fn is_invisible(c: char) -> bool {
-    matches!(
-        c,
-        '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}'
-    )
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use splitbrain_core::account::Account;
 use splitbrain_explore::{Bounds, Case, Control, Plan, Progress, Strategy};
 use splitbrain_search::runs;
 use splitbrain_sim::Recipe;
-use splitbrain_term::write_err;
+use splitbrain_term::{clear_status, show_status};
 
 use crate::clusters::cores;
 use crate::error::{Result, bail};
@@ -80,7 +80,7 @@ impl Explore {
                 && shown.elapsed() > Duration::from_millis(200)
             {
                 *shown = Instant::now();
-                let _ = write_err(&format!("\r\x1b[2K{} ...", looked(&progress, begun.elapsed())));
+                show_status(&format!("{} ...", looked(&progress, begun.elapsed())));
             }
         };
         let threads = self.threads.unwrap_or_else(cores);
@@ -90,7 +90,7 @@ impl Explore {
             None => case.explore(&bounds, &self.plan, control)?,
         };
         if session.progress {
-            write_err("\r\x1b[2K")?;
+            clear_status();
         }
         let is_pass = explored.holds() && run.is_none();
         let account =

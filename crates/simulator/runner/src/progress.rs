@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use splitbrain_search::Progress;
 use splitbrain_term::text::{count, plural};
-use splitbrain_term::write_err;
+use splitbrain_term::{clear_status, show_status};
 
 /// The maximum number of runs for shrinking, if each run talks to real processes.
 pub const SHRINK_OF_PROCESSES: u32 = 300;
@@ -31,7 +31,7 @@ pub fn watched<T>(on: bool, worlds: u64, work: impl FnOnce(&(dyn Fn(Progress) + 
             scope.spawn(move || {
                 while ended.recv_timeout(TICK) == Err(RecvTimeoutError::Timeout) {
                     let line = pace().line();
-                    let _ = write_err(&format!("\r\x1b[2K{line}"));
+                    show_status(&line);
                 }
             });
         }
@@ -40,7 +40,7 @@ pub fn watched<T>(on: bool, worlds: u64, work: impl FnOnce(&(dyn Fn(Progress) + 
         result
     });
     if on {
-        let _ = write_err("\r\x1b[2K");
+        clear_status();
     }
     result
 }

@@ -20,6 +20,7 @@ use splitbrain_core::Fingerprint;
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{SYSCALL_LOG, folders, wire};
 use splitbrain_stack_model::config::{Installed, System};
+use splitbrain_term::CLEAR_LINE;
 use splitbrain_term::text::shown;
 
 use crate::backend::{DiskCache, Disks, Observations, own_version};
@@ -152,7 +153,7 @@ impl<'a> SetupCache<'a> {
     /// The warm-up is short, and repeats after most edits, so it is not worth a message.
     fn explain(&self, message: &str) {
         if !matches!(self.stage, Stage::WarmUp { .. }) {
-            let clear_status = if io::stderr().is_terminal() { "\r\x1b[K" } else { "" };
+            let clear_status = if io::stderr().is_terminal() { CLEAR_LINE } else { "" };
             _ = write_err(&format!("{clear_status}{}\n", shown(message, MESSAGE_COLUMNS_MAX)));
         }
     }

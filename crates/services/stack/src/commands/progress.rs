@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use splitbrain_search::grade::PROGRESS;
 use splitbrain_stack_run::output::write_err;
 use splitbrain_stack_run::run::SlowRequest;
+use splitbrain_term::CLEAR_LINE;
 use splitbrain_term::text::{plural, shown, span, wrapped};
 
 use crate::options::Options;
@@ -166,7 +167,7 @@ impl<'a> StatusLine<'a> {
         });
         let text = format!("{text}{}", rest.unwrap_or_default());
         if self.is_visible {
-            _ = write_err(&format!("\r\x1b[K{}", shown(&text, COLUMNS - 1)));
+            _ = write_err(&format!("{CLEAR_LINE}{}", shown(&text, COLUMNS - 1)));
         } else if !self.options.progress
             && let Some(line) = self.minutes.line(self.begin.elapsed(), &text)
         {

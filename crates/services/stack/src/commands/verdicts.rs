@@ -42,9 +42,7 @@ pub(crate) fn save_in(
 
 /// The width of the terminal, or `COLUMNS` if that is set.
 pub(crate) fn terminal_width() -> Option<usize> {
-    let width = std::env::var("COLUMNS").ok().and_then(|text| text.parse().ok());
-    let width = width.or_else(|| Some(console::Term::stdout().size_checked()?.1))?;
-    Some(usize::from(width).clamp(60, 400))
+    splitbrain_term::terminal_columns().map(|columns| columns.clamp(60, 400))
 }
 
 pub(crate) fn print(verdict: &Verdict<'_>, run: Option<&Path>, session: &Session) -> Result<u8> {

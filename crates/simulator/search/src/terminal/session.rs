@@ -22,7 +22,7 @@ use splitbrain_report::{
 };
 use splitbrain_sim::{Effort, Histogram, Recipe, Subject};
 use splitbrain_term::text::{count, plural};
-use splitbrain_term::{write_err, write_out};
+use splitbrain_term::{clear_status, show_status, write_err, write_out};
 
 use crate::campaign::{CampaignOptions, Control, Failure, Plan, Progress, Report, campaign};
 use crate::coverage::Coverage;
@@ -372,12 +372,12 @@ impl Meter {
                 progress.done, progress.worlds
             )
         };
-        let _ = write_err(&format!("\r\x1b[2K{text}"));
+        show_status(&text);
     }
 
     fn clear(&self) {
         if self.shown.lock().is_ok_and(|shown| shown.is_some()) {
-            let _ = write_err("\r\x1b[2K");
+            clear_status();
         }
     }
 }
