@@ -81,13 +81,10 @@ impl Names {
 
 /// Wraps a paragraph, and drops any control characters.
 pub(crate) fn wrap(prefix: &str, text: &str) -> String {
-    let mut lines = Vec::<String>::new();
-    for word in text.split(|it: char| it == ' ' || it.is_control()).filter(|it| !it.is_empty()) {
-        match lines.last_mut().filter(|line| line.len() + word.len() < WIDTH) {
-            Some(line) => line.extend([" ", word]),
-            None => lines.push(format!("{prefix}{word}")),
-        }
-    }
+    let words = text.split(|char: char| char == ' ' || char.is_control());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+
+    let lines = splitbrain_term::text::wrap(&words.join(" "), WIDTH, prefix, prefix);
     lines.join("\n") + "\n"
 }
 

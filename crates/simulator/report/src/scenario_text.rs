@@ -16,7 +16,7 @@ use std::ops::Range;
 
 use splitbrain_core::{DropReason, End, EventId, EventKind, LaneKind, OperationId};
 use splitbrain_explore::{Played, Scenario, ScenarioPart};
-use splitbrain_term::text::{shown, width};
+use splitbrain_term::text::{shown, width, wrap};
 
 use crate::evidence::{Evidence, Fate, Flight, Threads};
 use crate::story::sentence;
@@ -108,14 +108,8 @@ impl Page<'_> {
 
 /// Breaks a paragraph into lines of at most `columns` columns.
 fn wrapped(text: &str, columns: usize) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
-        match lines.last_mut().filter(|line| width(line) + 1 + width(word) <= columns) {
-            Some(line) => *line += &format!(" {word}"),
-            None => lines.push(word.into()),
-        }
-    }
-    lines
+    let words: Vec<&str> = text.split_whitespace().collect();
+    if words.is_empty() { Vec::new() } else { wrap(&words.join(" "), columns, "", "") }
 }
 
 /// One line of the picture: the marks on the lanes, the line between these marks, and a caption.

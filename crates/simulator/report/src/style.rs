@@ -1,6 +1,8 @@
 //! Text for a terminal: lines made of styled pieces, written with or without colour.
 
-use splitbrain_term::text::{shown, width};
+use std::ops::Range;
+
+use splitbrain_term::text::{shown, width, wrap};
 
 /// The style of written text. The caller chooses it, because the caller knows the terminal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -133,37 +135,34 @@ impl Line {
         if self.width() <= columns {
             return vec![self];
         }
-        let words = self.words();
-        let blanks = words.first().map_or(0, |(_, word)| word.len() - word.trim_start().len());
+
+        let text: String = self.0.iter().map(|(_, text)| text.as_str()).collect();
+        let words = text.trim_start_matches(' ');
+        let blanks = text.len() - words.len();
         let indent = (blanks + 2).min(columns / 2);
-        let mut lines = vec![Self::default()];
-        for (ink, word) in words {
-            let last = lines.len() - 1;
-            let line = std::mem::take(&mut lines[last]);
-            if line.width() == 0 || line.width() + width(word.trim_end()) <= columns {
-                lines[last] = line.then(ink, word);
-            } else {
-                lines[last] = line;
-                lines.push(Self::indented(indent).then(ink, word.trim_start()));
-            }
+
+        let mut lines = Vec::new();
+        let mut end = 0;
+        for line in wrap(words, columns, &" ".repeat(blanks), &" ".repeat(indent)) {
+            // Wrapping only drops the blanks between lines, so the colors can be looked up again.
+            let start = text.len() - text[end..].trim_start_matches(' ').len();
+            end = start + line.trim_start_matches(' ').len();
+
+            let indent = if lines.is_empty() { blanks } else { indent };
+            lines.push(Self::indented(indent).then_part_of(&self, start..end));
         }
         lines
     }
 
-    /// The words of the line, each with the blanks before it.
-    fn words(&self) -> Vec<(Ink, String)> {
-        let mut words: Vec<(Ink, String)> = Vec::new();
-        for (ink, text) in &self.0 {
-            for char in text.chars() {
-                match words.last_mut() {
-                    Some((last, word)) if last == ink && (char != ' ' || word.ends_with(' ')) => {
-                        word.push(char);
-                    }
-                    _ => words.push((*ink, char.into())),
-                }
-            }
+    /// Appends a range of bytes from another line, in their colors.
+    fn then_part_of(mut self, other: &Self, range: Range<usize>) -> Self {
+        let mut offset = 0;
+        for (ink, text) in &other.0 {
+            let inside = |at: usize| at.saturating_sub(offset).min(text.len());
+            self = self.then(*ink, &text[inside(range.start)..inside(range.end)]);
+            offset += text.len();
         }
-        words
+        self
     }
 
     /// The width of the line in columns.
@@ -291,6 +290,13 @@ mod tests {
             let words = |text: &str| text.split_whitespace().map(String::from).collect::<Vec<_>>();
             assert_eq!(words(&text), words(&format!("{whole}file.rs:7")), "{columns}");
         }
+    }
+
+    #[test]
+    fn a_broken_line_keeps_its_colors() {
+        let line = Line::indented(2).then(Ink::Plain, "é is ").then(Ink::Bad, "lost for good");
+        let text = write_within([line], Style { colour: Colour::Ansi, ..Style::PLAIN }, 12);
+        assert_eq!(text, "  é is \x1b[1;31mlost\x1b[0m\n    \x1b[1;31mfor good\x1b[0m\n");
     }
 
     #[test]
