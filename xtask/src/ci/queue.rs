@@ -175,7 +175,7 @@ fn read_passes(tree: &Tree) -> Result<BTreeMap<String, Pass>> {
     let is_time = |it: &str| it.replace(char::is_numeric, "0") == "0000-00-00T00:00Z";
     let mut passes = BTreeMap::new();
     for (number, line) in (1..).zip(read_or_empty(&tree.root.join(PASSED))?.lines()) {
-        match Vec::from_iter(line.trim_start_matches('\u{feff}').split_whitespace())[..] {
+        match Vec::from_iter(line.split_whitespace())[..] {
             [] | ["#", ..] => {}
             [name, commit, time] if is_commit(commit) && is_time(time) => {
                 // After a merge, a job may be listed twice.
@@ -190,7 +190,7 @@ fn read_passes(tree: &Tree) -> Result<BTreeMap<String, Pass>> {
 }
 
 fn read_or_empty(path: &Path) -> Result<String> {
-    match fs::read_to_string(path) {
+    match splitbrain_term::read_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
         result => result.with_context(|| format!("failed to read {}", path.display())),
     }

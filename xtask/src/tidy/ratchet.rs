@@ -89,7 +89,7 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "crates/splitbrain/src/course/exercise.rs",
-        &["std::process", "std::fs", "env::args"],
+        &["std::process", "std::fs", "read_file", "env::args"],
         "the main function of a learner's exercise",
     ),
     (

@@ -12,7 +12,7 @@ use crate::tree::Tree;
 /// Names that only the I/O crates may use: sockets, processes, threads, files, the real clock and
 /// the environment. In all crates below them, results depend only on arguments. A name that ends in
 /// `::` is the name of a module, however it was imported.
-const AUTHORITY: [&str; 13] = [
+const AUTHORITY: [&str; 14] = [
     "std::net",
     "net::",
     "std::process",
@@ -21,6 +21,7 @@ const AUTHORITY: [&str; 13] = [
     "thread::",
     "std::fs",
     "fs::",
+    "read_file",
     "Instant",
     "SystemTime",
     "env::args",

@@ -15,6 +15,7 @@
 mod candidates;
 mod caveats;
 mod clocks;
+mod decoded;
 mod edn;
 mod etcd;
 mod events;
@@ -38,7 +39,6 @@ mod records;
 mod source;
 mod times;
 mod usage;
-mod utf16;
 mod values;
 mod write;
 
@@ -165,11 +165,6 @@ fn detect<R: Read>(source: &mut Source<R>) -> Result<Format, FileError> {
         [b'J', b'E', b'P', b'S'] => {
             let why = "test.jepsen is a binary file; use the history.edn in the same directory";
             return refuse(source, why);
-        }
-        [0xEF, 0xBB, 0xBF, ..] => {
-            for _ in 0..3 {
-                source.pass();
-            }
         }
         _ => (),
     }

@@ -105,8 +105,8 @@ impl Identity {
 
 /// The identity in a file, and the time at which the original was created.
 pub(crate) fn parse(bytes: &[u8]) -> Result<(Identity, Option<u64>), String> {
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    let Head { format, version } = serde_json::from_slice(bytes).map_err(|why| why.to_string())?;
+    let text = splitbrain_term::decode(bytes.into()).map_err(|why| why.to_string())?;
+    let Head { format, version } = serde_json::from_str(&text).map_err(|why| why.to_string())?;
     if format != FORMAT {
         return Err(format!("unsupported format {format:?}: expected {FORMAT:?}"));
     }
@@ -117,7 +117,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<(Identity, Option<u64>), String> {
         ));
     }
     let Written { name, cluster, listen, credentials, created, .. } =
-        serde_json::from_slice(bytes).map_err(|why| why.to_string())?;
+        serde_json::from_str(&text).map_err(|why| why.to_string())?;
     let (name, cluster, listen) = (name.parse()?, cluster.parse()?, listen.parse()?);
     Ok((Identity { name, cluster, listen, credentials }, created))
 }

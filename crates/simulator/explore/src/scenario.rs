@@ -196,7 +196,6 @@ impl Scenario {
     /// # Errors
     /// Returns the number of the invalid line and the expected syntax.
     pub fn parse(text: &str) -> Result<Self, ScenarioError> {
-        let text = text.trim_start_matches('\u{feff}');
         let lines: Vec<&str> = text.lines().take_while(|line| *line != END).collect();
         let error = |at: usize, why: String| ScenarioError { line: at + 1, why };
         let title = lines.first().map_or("", |line| line.trim());

@@ -1,7 +1,7 @@
 //! Reads the files that people hand to a command.
 
 use std::fs::File;
-use std::io::Read as _;
+use std::io::Read;
 use std::path::Path;
 
 use splitbrain_search::comparison::Baseline;
@@ -28,7 +28,7 @@ pub fn read_recipe(file: &Path) -> Result<Recipe> {
 /// When the file cannot be read, or is no baseline.
 pub fn read_baseline(file: &Path) -> Result<Baseline> {
     let text = match file.to_str() {
-        Some("-") => std::io::read_to_string(std::io::stdin().take(Recipe::BYTES_MAX + 1))?,
+        Some("-") => read_limited(std::io::stdin(), file)?,
         _ => read_text(file)?,
     };
     if text.len() as u64 > Recipe::BYTES_MAX {
@@ -57,9 +57,15 @@ pub fn is_history(text: &str) -> bool {
 /// # Errors
 /// When the file cannot be read, or is no text.
 pub fn read_text(file: &Path) -> Result<String> {
-    let mut text = Vec::new();
-    File::open(file)
-        .and_then(|file| file.take(Recipe::BYTES_MAX + 1).read_to_end(&mut text))
+    let opened = File::open(file).context(format_args!("failed to read {}", file.display()))?;
+    read_limited(opened, file)
+}
+
+fn read_limited(from: impl Read, file: &Path) -> Result<String> {
+    let mut bytes = Vec::new();
+    from.take(Recipe::BYTES_MAX + 1)
+        .read_to_end(&mut bytes)
         .context(format_args!("failed to read {}", file.display()))?;
-    decode(text).context(format_args!("{}: not a text file", file.display()))
+
+    decode(bytes).context(format_args!("{}: not a text file", file.display()))
 }

@@ -243,7 +243,6 @@ impl Recipe {
         if text.len() as u64 > Self::BYTES_MAX {
             return Err(RecipeError::Huge);
         }
-        let text = text.trim_start_matches('\u{feff}');
         let place = |error: &serde_json::Error| RecipeError::Syntax {
             line: error.line(),
             column: error.column(),

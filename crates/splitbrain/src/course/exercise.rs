@@ -143,7 +143,7 @@ fn read_recipe(file: &str) -> Result<Recipe, String> {
 }
 
 fn read(file: &Path) -> Result<String, String> {
-    std::fs::read_to_string(file).map_err(|why| format!("{}: {why}", file.display()))
+    splitbrain_term::read_file(file).map_err(|why| format!("{}: {why}", file.display()))
 }
 
 fn write(file: &Path, report: &impl serde::Serialize) -> Result<(), String> {

@@ -49,6 +49,8 @@ impl Simulated {
     }
 
     pub(crate) fn replay(subject: &dyn Subject, recipe: &str) -> Self {
+        // `include_str!` keeps a file's byte order mark.
+        let recipe = recipe.trim_start_matches('\u{feff}');
         let recipe = Recipe::from_json(recipe).unwrap_or_else(|why| panic!("{why}"));
         Self::of(subject.name(), Report::replay(subject, recipe, Effort::NONE))
     }

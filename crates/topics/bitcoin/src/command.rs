@@ -122,7 +122,9 @@ mod tests {
             let text = format!("{bom} {}\r\n\t{}\n", &HEX[..77], HEX[77..].to_uppercase());
             check(&text, Ok("5a4ebf66822b"));
             for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-                check(Vec::from_iter(text.encode_utf16().flat_map(bytes)), Ok("5a4ebf66822b"));
+                let expected =
+                    if bom.is_empty() { Err("save it as UTF-8") } else { Ok("5a4ebf66822b") };
+                check(Vec::from_iter(text.encode_utf16().flat_map(bytes)), expected);
             }
         }
     }

@@ -41,7 +41,14 @@ pub fn parse(input: &[u8]) -> Result<Claim, String> {
     if input.len() > MAX_BYTES {
         return Err(format!("the input is larger than {} KiB", MAX_BYTES / 1024));
     }
-    let text = decode_text(input).replace(['\u{feff}', '\u{200b}'], "").replace('\u{a0}', " ");
+
+    let text = splitbrain_term::decode_lossy(input);
+    if text.contains('\0') {
+        return Err("the input contains NUL bytes; save it as UTF-8".into());
+    }
+
+    // Web pages and concatenated files leave invisible characters between the parts.
+    let text = text.replace(['\u{feff}', '\u{200b}'], "").replace('\u{a0}', " ");
     let Some(start) = text.find('{') else {
         let hex = hex_words(&text)?.concat();
         if [0, TXID_DIGITS, HEADER_DIGITS, HEADER_DIGITS + TXID_DIGITS].contains(&hex.len()) {
@@ -54,15 +61,6 @@ pub fn parse(input: &[u8]) -> Result<Claim, String> {
     let proof = json_proof(json).map_err(|error| format!("invalid JSON proof: {error}"))?;
     let (header, txid) = header_and_txid(&[hex_words(before)?, hex_words(after)?].concat())?;
     Ok(Claim { header, transactions: vec![(txid, proof)] })
-}
-
-fn decode_text(input: &[u8]) -> String {
-    let code_unit = match input {
-        [0xff, 0xfe, ..] | [_, 0, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] | [0, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8_lossy(input).into(),
-    };
-    String::from_utf16_lossy(&Vec::from_iter(input.as_chunks().0.iter().copied().map(code_unit)))
 }
 
 fn hex_words(text: &str) -> Result<Vec<&str>, String> {

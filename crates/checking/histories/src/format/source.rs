@@ -4,7 +4,7 @@ use std::io::{self, Read};
 use std::ops::Range;
 
 use super::Limits;
-use super::utf16::Decoded;
+use super::decoded::Decoded;
 use crate::FileError;
 
 /// The number of bytes that are read at once.

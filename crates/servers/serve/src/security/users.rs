@@ -15,6 +15,7 @@ use std::sync::{Mutex, PoisonError};
 
 use ring::rand::{SecureRandom as _, SystemRandom};
 use ring::{digest, hmac, pbkdf2};
+use splitbrain_term::read_file;
 
 use super::{in_file, write_secret};
 
@@ -71,13 +72,13 @@ pub(crate) struct Users {
 impl Users {
     pub(super) fn read(folder: &Path) -> io::Result<Self> {
         let file = folder.join(FILE);
-        let text = std::fs::read_to_string(&file).map_err(|error| in_file(&file, error))?;
+        let text = read_file(&file).map_err(|error| in_file(&file, error))?;
         Self::parse(&text).map_err(|error| in_file(&file, error))
     }
 
     fn parse(text: &str) -> Result<Self, String> {
         let mut all = BTreeMap::new();
-        for (line, number) in text.trim_start_matches('\u{feff}').lines().zip(1..) {
+        for (line, number) in text.lines().zip(1..) {
             if !line.trim().is_empty() && !line.starts_with('#') {
                 let user = User::parse(line).map_err(|why| format!("line {number}: {why}"))?;
                 all.insert(user.0, user.1);
@@ -149,9 +150,8 @@ pub fn add_user(
         None => (hex(&random::<16>().map_err(io::Error::other)?), ROUNDS_OF_RANDOM),
     };
     let file = folder.join(FILE);
-    let text = if has_users(folder) { std::fs::read_to_string(&file)? } else { String::new() };
+    let text = if has_users(folder) { read_file(&file)? } else { String::new() };
     let is_other = |line: &&str| line.split_whitespace().next() != Some(name);
-    let text = text.trim_start_matches('\u{feff}');
     let mut lines: Vec<String> = text.lines().filter(is_other).map(String::from).collect();
     lines.push(line(name, role, &password, rounds).map_err(io::Error::other)?);
     write_secret(&file, &(lines.join("\n") + "\n"))?;

@@ -63,7 +63,7 @@ impl Script {
     /// # Errors
     /// Names the line that cannot be read, and describes correct text for it.
     pub fn parse(text: &str) -> Result<Self> {
-        let mut lines = (1..).zip(text.trim_start_matches('\u{feff}').lines()).peekable();
+        let mut lines = (1..).zip(text.lines()).peekable();
         let is_empty = |(_, line): &(u32, &str)| line.trim().is_empty();
         let title = lines.next().map_or("", |(_, line)| line.trim()).into();
         let mut script = Self { title, latency: 20, timeout: 2_000, ..Self::default() };
@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(script.moves, [(crash, "crash n1".into())]);
         let said = [(Time::ZERO, "It begins.".into()), (crash, "It ends.".into())];
         assert_eq!((&script.paragraphs[..], script.end), (&said[..], crash + ms(1)));
-        let saved_on_windows = format!("\u{feff}{}", TEXT.replace('\n', "\r\n"));
+        let saved_on_windows = TEXT.replace('\n', "\r\n");
         assert_eq!(Script::parse(&saved_on_windows).unwrap(), script);
     }
 

@@ -143,7 +143,6 @@ impl Baseline {
             format: String,
             version: u32,
         }
-        let text = text.trim_start_matches('\u{feff}');
         if text.lines().any(|line| line.starts_with("<<<<<<<")) {
             return Err("this baseline contains a git merge conflict; regenerate it".into());
         }

@@ -27,7 +27,6 @@ pub(super) struct Description {
 
 impl Description {
     pub(super) fn load(text: &str) -> Result<Self> {
-        let text = text.trim_start_matches('\u{feff}');
         ensure!(!text.contains('\0'), "the description contains NUL bytes; save it as UTF-8");
         let mut root = match text.trim_start().chars().next() {
             Some('<') => bail!(
