@@ -11,6 +11,7 @@ use splitbrain_search::{Keep, Session, runs};
 use splitbrain_serve::Replayed;
 use splitbrain_term::text::{plural, wrapped};
 use splitbrain_term::write_out;
+use time::UtcDateTime;
 
 /// Replays a recording. Shows at most `events` of its events, and whether the server did the same;
 /// or writes all of them into the folder `out`.
@@ -71,26 +72,11 @@ fn lines(text: &str) -> String {
 
 /// A time in seconds since 1970, as people write it: `2026-12-22 04:57:32 UTC`.
 fn date(seconds: u64) -> String {
-    let (day, time) = (seconds / 86_400, seconds % 86_400);
-    let is_leap = |year: u64| {
-        year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400))
-    };
-    let (mut year, mut rest) = (1970, day);
-    while rest >= 365 + u64::from(is_leap(year)) {
-        rest -= 365 + u64::from(is_leap(year));
-        year += 1;
-    }
-    let february = 28 + u64::from(is_leap(year));
-    let mut month = 1;
-    for days in [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30] {
-        if rest < days {
-            break;
-        }
-        rest -= days;
-        month += 1;
-    }
-    let (hour, minute, second) = (time / 3_600, time / 60 % 60, time % 60);
-    format!("{year}-{month:02}-{:02} {hour:02}:{minute:02}:{second:02} UTC", rest + 1)
+    let moment = i64::try_from(seconds).map(UtcDateTime::from_unix_timestamp);
+    let Ok(Ok(moment)) = moment else { return "an unknown date".into() };
+
+    let (hour, minute, second) = moment.as_hms();
+    format!("{} {hour:02}:{minute:02}:{second:02} UTC", moment.date())
 }
 
 fn summary(replayed: &Replayed) -> serde_json::Value {
@@ -123,5 +109,6 @@ mod tests {
         check(951_782_400, "2000-02-29 00:00:00");
         check(1_766_379_452, "2025-12-22 04:57:32");
         check(1_798_761_599, "2026-12-31 23:59:59");
+        assert_eq!(date(u64::MAX), "an unknown date");
     }
 }
