@@ -346,39 +346,13 @@ fn wrong_option(chore: &Chore, options: &[String]) -> Option<String> {
 fn nearest<'a>(word: &str, candidates: &[&'a str]) -> &'a str {
     candidates
         .iter()
-        .min_by_key(|candidate| edits(word, candidate))
+        .min_by_key(|candidate| strsim::osa_distance(word, candidate))
         .expect("there is always something to suggest")
-}
-
-/// The number of edits between two words: insert, delete or replace a letter.
-fn edits(left: &str, right: &str) -> usize {
-    let right: Vec<char> = right.chars().collect();
-    let mut row: Vec<usize> = (0..=right.len()).collect();
-    for (i, letter) in left.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, other) in right.iter().enumerate() {
-            let replaced = diagonal + usize::from(letter != *other);
-            diagonal = row[j + 1];
-            row[j + 1] = replaced.min(row[j] + 1).min(diagonal + 1);
-        }
-    }
-    row[right.len()]
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn counts_edits() {
-        let check = |left, right, expected| assert_eq!(edits(left, right), expected);
-        check("", "", 0);
-        check("", "tidy", 4);
-        check("tidy", "", 4);
-        check("tdiy", "tidy", 2);
-        check("bensh", "bench", 1);
-    }
 
     #[test]
     fn suggests_the_nearest_chore_and_option() {
