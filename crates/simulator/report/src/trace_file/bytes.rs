@@ -74,41 +74,9 @@ impl<'a> Input<'a> {
     }
 }
 
-/// The CRC-32 of some bytes, as in gzip and PNG.
-pub(super) fn crc(bytes: &[u8]) -> u32 {
-    let next = |crc: u32, byte: &u8| {
-        let [low, ..] = crc.to_le_bytes();
-        TABLE[usize::from(low ^ byte)] ^ crc >> 8
-    };
-    !bytes.iter().fold(!0, next)
-}
-
-/// The remainder that each byte leaves.
-const TABLE: [u32; 256] = {
-    let mut table = [0; 256];
-    let mut byte: u32 = 0;
-    while byte < 256 {
-        let mut rest = byte;
-        let mut bit = 0;
-        while bit < 8 {
-            rest = if rest & 1 == 0 { rest >> 1 } else { rest >> 1 ^ 0xedb8_8320 };
-            bit += 1;
-        }
-        table[byte as usize] = rest;
-        byte += 1;
-    }
-    table
-};
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_checksum_is_that_of_gzip() {
-        assert_eq!(crc(b"123456789"), 0xcbf4_3926);
-        assert_eq!(crc(b""), 0);
-    }
 
     #[test]
     fn numbers_take_few_bytes_and_end() {

@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 
 use super::MAGIC;
-use super::bytes::{Input, crc, put};
+use super::bytes::{Input, put};
 
 /// The maximum number of rows in a chunk.
 pub(super) const ROWS_MAX: usize = 4_096;
@@ -77,7 +77,7 @@ impl<W: Write> Writer<W> {
             io::Error::new(io::ErrorKind::InvalidData, "a string in the run exceeds 4 GB")
         })?;
         self.out.write_all(&length.to_le_bytes())?;
-        self.out.write_all(&crc(&self.chunk).to_le_bytes())?;
+        self.out.write_all(&crc32fast::hash(&self.chunk).to_le_bytes())?;
         self.out.write_all(&self.chunk)
     }
 }
@@ -141,7 +141,7 @@ fn first(bytes: &[u8]) -> Result<Chunk<'_>, &'static str> {
     let length = usize::try_from(u32::from_le_bytes(*length)).map_err(|_| SHORT)?;
     let payload = rest.get(..length).ok_or(SHORT)?;
     let whole = &bytes[..HEAD + length];
-    if crc(&whole[HEAD - tag.len()..]) != u32::from_le_bytes(*checksum) {
+    if crc32fast::hash(&whole[HEAD - tag.len()..]) != u32::from_le_bytes(*checksum) {
         return Err("part of the file is damaged");
     }
     Ok(Chunk { tag, payload, whole })
