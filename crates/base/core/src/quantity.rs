@@ -7,14 +7,14 @@ use std::time::Duration;
 
 const BILLION: u128 = 1_000_000_000;
 
-/// The units of time with their nanoseconds. The first name of each is the one that is shown.
-const UNITS: [(&[&str], u64); 6] = [
-    (&["h", "hr", "hour", "hours"], 3_600_000_000_000),
-    (&["m", "min", "mins", "minute", "minutes"], 60_000_000_000),
-    (&["s", "sec", "secs", "second", "seconds"], 1_000_000_000),
-    (&["ms", "msec", "millis", "millisecond", "milliseconds"], 1_000_000),
-    (&["us", "µs", "μs", "micros", "microsecond", "microseconds"], 1_000),
-    (&["ns"], 1),
+/// The units in which times are shown, with their nanoseconds.
+const SHOWN_UNITS: [(&str, u128); 6] = [
+    ("h", 3_600 * BILLION),
+    ("m", 60 * BILLION),
+    ("s", BILLION),
+    ("ms", 1_000_000),
+    ("us", 1_000),
+    ("ns", 1),
 ];
 
 /// What an option takes for a time.
@@ -81,9 +81,11 @@ impl Span {
 
 /// A time in the largest unit of which it is a multiple, as [`time`] reads it.
 pub fn shown(span: Duration) -> String {
-    let fits = |(_, nanos): &&(_, u64)| span.as_nanos().is_multiple_of((*nanos).into());
-    let (names, nanos) = UNITS.iter().find(fits).filter(|_| !span.is_zero()).unwrap_or(&UNITS[2]);
-    format!("{}{}", span.as_nanos() / u128::from(*nanos), names[0])
+    let nanos = span.as_nanos();
+    let unit = SHOWN_UNITS.into_iter().find(|(_, unit)| nanos > 0 && nanos.is_multiple_of(*unit));
+    let (name, unit) = unit.unwrap_or(("s", BILLION));
+
+    format!("{}{name}", nanos / unit)
 }
 
 /// A whole number: `10000`, `10,000`, `10_000`, `10k`, `1.5M`, `1e4`.
@@ -131,8 +133,10 @@ pub fn time(text: &str, unit: Duration) -> Option<Duration> {
         let (number, after) = leading(rest)?;
         let (name, after) =
             after.split_at(after.find(|it: char| !it.is_alphabetic()).unwrap_or(after.len()));
-        let (_, nanos) = UNITS.iter().find(|(names, _)| names.contains(&name))?;
-        billionths = billionths.checked_add(number.checked_mul((*nanos).into())?)?;
+
+        // humantime only gets the unit: it would reject `1,500ms`, and read `1 5s` as 15 seconds.
+        let unit = humantime::parse_duration(&format!("1{name}")).ok()?;
+        billionths = billionths.checked_add(number.checked_mul(unit.as_nanos())?)?;
         rest = after.trim_start();
     }
     u64::try_from(billionths / BILLION).ok().filter(|_| !text.is_empty()).map(Duration::from_nanos)
@@ -225,11 +229,13 @@ mod tests {
             ("10m", 600_000),
             ("1h30m", 5_400_000),
             ("1k", 1_000_000),
+            (".5 minutes", 30_000),
+            ("1d", 86_400_000),
         ] {
             assert_eq!(time(text, second), Some(ms(millis)), "{text}");
             assert_eq!(time(&shown(ms(millis)), Duration::ZERO), Some(ms(millis)));
         }
-        for text in ["", "s", "1h30", "-1s", "2 weeks", "99999999999h"] {
+        for text in ["", "s", "1h30", "-1s", "2 apples", "1 5s", "99999999999h"] {
             assert_eq!(time(text, second), None, "{text}");
         }
     }

@@ -5,10 +5,12 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+use splitbrain_core::quantity;
 
 #[derive(Deserialize, Default)]
 #[serde(default)]
@@ -227,22 +229,5 @@ fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D
 
 /// Parses a duration as Go prints it, such as `1m30s` or `1.5s`.
 pub(crate) fn nanoseconds(text: &str) -> Option<u64> {
-    let is_digit = |letter: char| letter.is_ascii_digit() || letter == '.';
-    let numbers = text.split(|letter| !is_digit(letter)).filter(|part| !part.is_empty());
-    let units = text.split(is_digit).filter(|part| !part.is_empty());
-    numbers.zip(units).try_fold(0_u64, |total, (number, unit)| {
-        let scale: u64 = match unit {
-            "h" => 3_600_000_000_000,
-            "m" => 60_000_000_000,
-            "s" => 1_000_000_000,
-            "ms" => 1_000_000,
-            "us" | "µs" => 1_000,
-            "ns" => 1,
-            _ => return None,
-        };
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        let thousandths: u64 = format!("{fraction:0<3.3}").parse().ok()?;
-        let whole = whole.parse::<u64>().ok()?.checked_mul(scale)?;
-        total.checked_add(whole)?.checked_add(thousandths * scale / 1_000)
-    })
+    quantity::time(text, Duration::from_nanos(1))?.as_nanos().try_into().ok()
 }

@@ -152,6 +152,6 @@ fn compose_output_is_unescaped_and_its_durations_are_parsed() {
         r#"{ "services": { "web": { "command": ["echo", "$$HOME"], "entrypoint": null } } }"#;
     let project = Project::parse(json).unwrap();
     assert_eq!(project.services["web"].command.clone().unwrap(), ["echo", "$HOME"]);
-    let durations = ["1m30s", "1.5s", "250ms", "1y"].map(nanoseconds);
+    let durations = ["1m30s", "1.5s", "250ms", "1x"].map(nanoseconds);
     assert_eq!(durations, [Some(90_000_000_000), Some(1_500_000_000), Some(250_000_000), None]);
 }
