@@ -8,6 +8,7 @@
 use std::cmp::Reverse;
 use std::sync::LazyLock;
 
+use percent_encoding::percent_decode_str;
 use serde::Serialize;
 use splitbrain_core::SharedSort;
 
@@ -127,19 +128,7 @@ fn excerpt(text: &str, at: usize) -> String {
 
 /// The text of a value in an address. A `%` without two digits stands for itself.
 fn decoded(value: &str) -> String {
-    let (mut bytes, mut rest) = (Vec::new(), value.as_bytes());
-    while let [first, others @ ..] = rest {
-        let digits = others.get(..2).filter(|it| it.iter().all(u8::is_ascii_hexdigit));
-        let byte = digits.and_then(|it| u8::from_str_radix(str::from_utf8(it).ok()?, 16).ok());
-        let (byte, length) = match (first, byte) {
-            (b'%', Some(byte)) => (byte, 3),
-            (b'+', _) => (b' ', 1),
-            _ => (*first, 1),
-        };
-        bytes.push(byte);
-        rest = &rest[length..];
-    }
-    String::from_utf8_lossy(&bytes).into()
+    percent_decode_str(&value.replace('+', " ")).decode_utf8_lossy().into()
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
 
 use crate::manual::anchor;
@@ -146,8 +147,9 @@ fn plain(events: &[Event<'_>]) -> String {
 
 /// An SVG as a URL that can stand between single quotes.
 fn data_url(svg: &str) -> String {
-    let encode = |text: String, byte: &u8| text.replace(char::from(*byte), &format!("%{byte:02X}"));
-    b"%#&'<\n".iter().fold(format!("data:image/svg+xml,{svg}"), encode)
+    const RESERVED: &AsciiSet = &CONTROLS.add(b'%').add(b'#').add(b'&').add(b'\'').add(b'<');
+
+    format!("data:image/svg+xml,{}", utf8_percent_encode(svg, RESERVED))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 use async_nats::{ConnectOptions, ServerAddr};
+use percent_encoding::percent_decode_str;
 
 /// The server that this text names, and the options with which a client logs in there.
 pub(crate) fn read(text: &str) -> Result<(ServerAddr, ConnectOptions)> {
@@ -30,19 +31,6 @@ pub(crate) fn read(text: &str) -> Result<(ServerAddr, ConnectOptions)> {
 
 /// The text with `@` for `%40`, and so on. A `%` without two hexadecimal digits stands for itself.
 fn decoded(text: &str) -> Result<String> {
-    let digit = |byte: &u8| u8::try_from(char::from(*byte).to_digit(16)?).ok();
-    let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
-    while let [first, others @ ..] = rest {
-        rest = others;
-        if let (b'%', [high, low, after @ ..]) = (first, others)
-            && let (Some(high), Some(low)) = (digit(high), digit(low))
-        {
-            bytes.push(high * 16 + low);
-            rest = after;
-        } else {
-            bytes.push(*first);
-        }
-    }
-    let text = String::from_utf8(bytes).ok();
+    let text = percent_decode_str(text).decode_utf8().ok().map(String::from);
     text.context("the queue user, password or token is not UTF-8: write %25 for %")
 }
