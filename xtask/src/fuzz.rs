@@ -99,9 +99,9 @@ fn examples(page: &str) -> impl Iterator<Item = &str> {
 /// Converts a driver's recorded packets into an input for `calls`, in which `~` switches sides.
 fn turns(recording: &str) -> Vec<u8> {
     let (mut input, mut side) = (Vec::new(), ">");
-    for (from, hex) in recording.lines().filter_map(|line| line.split_once(' ')) {
+    for (from, digits) in recording.lines().filter_map(|line| line.split_once(' ')) {
         input.extend((std::mem::replace(&mut side, from) != from).then_some(b'~'));
-        let bytes = (0..).map_while(|at| u8::from_str_radix(hex.get(2 * at..2 * at + 2)?, 16).ok());
+        let bytes = hex::decode(digits).unwrap_or_default().into_iter();
         input.extend(bytes.map(|byte| if byte == b'~' { b'}' } else { byte }));
     }
     input

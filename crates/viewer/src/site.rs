@@ -234,8 +234,7 @@ pub(crate) fn trace(path: &Path) -> Result<PathBuf> {
 pub(crate) fn new_key() -> String {
     let mut random = [0; 16];
     let read = File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut random));
-    let digits = || random.iter().map(|byte| format!("{byte:02x}")).collect();
-    read.map_or_else(|_| String::new(), |()| digits())
+    read.map_or_else(|_| String::new(), |()| hex::encode(random))
 }
 
 /// Whether a URL can contain this name as it is.

@@ -87,7 +87,7 @@ impl Archive {
             description.rootfs.diff_ids.len() == layers.len(),
             "some of its layers are missing"
         );
-        let id = hex(&Sha256::digest(&config_json));
+        let id = hex::encode(Sha256::digest(&config_json));
         Ok(Self { members, id, config_json, description, layers })
     }
 
@@ -175,10 +175,6 @@ impl Members {
 
 pub(crate) fn too_large(bytes_max: u64) -> String {
     format!("it is larger than the limit of {} GiB", bytes_max >> 30)
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn starts_with(reader: &mut impl BufRead, magic: &[u8]) -> bool {

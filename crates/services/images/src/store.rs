@@ -16,7 +16,7 @@ use etcetera::BaseStrategy;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::archive::{Archive, hex};
+use crate::archive::Archive;
 use crate::compose::{Build, FileDefinition, Project};
 use crate::engine::{Engine, announce, resolve_compose};
 use crate::image::{Description, Image};
@@ -89,7 +89,7 @@ impl Store {
         for (path, name) in paths.iter().zip(files) {
             hasher.update(fs::read(path).with_context(|| format!("failed to read {name}"))?);
         }
-        let checksum = hex(&hasher.finalize());
+        let checksum = hex::encode(hasher.finalize());
         let directory = self.project.display().to_string();
         let export = match resolve_compose(&paths)? {
             Some(json) => ComposeExport { directory, checksum, json },
@@ -135,7 +135,7 @@ impl Store {
     fn load(&self, source: &Source) -> Result<Image> {
         let cache = cache_directory()?;
         let scratch = tempfile::Builder::new().prefix("new-").tempdir_in(&cache)?;
-        let key = &hex(&Sha256::digest(source.name()))[..16];
+        let key = &hex::encode(Sha256::digest(source.name()))[..16];
         let exported = self.project.join(EXPORTS).join(format!("{key}.tar"));
         let id = match (source, self.engine(source)?) {
             (Source::Archive(file), _) => {
@@ -157,7 +157,7 @@ impl Store {
         lock.set_modified(std::time::SystemTime::now())?;
         let config = Description::parse(&fs::read(entry.join(CONFIG))?)?.config.unwrap_or_default();
 
-        let owner = &hex(&Sha256::digest(self.project.as_os_str().as_encoded_bytes()))[..16];
+        let owner = &hex::encode(Sha256::digest(self.project.as_os_str().as_encoded_bytes()))[..16];
         let link = cache.join(format!("latest-{owner}-{key}"));
         symlink(&id, scratch.path().join("link"))?;
         fs::rename(scratch.path().join("link"), &link)?;

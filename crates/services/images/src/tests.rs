@@ -8,7 +8,6 @@ use sha2::{Digest, Sha256};
 use tar::EntryType::{self, Directory, Link, Regular, Symlink};
 use tempfile::TempDir;
 
-use crate::archive::hex;
 use crate::compose::{Project, nanoseconds};
 use crate::image::ARCHITECTURE;
 use crate::unpack_archive;
@@ -41,7 +40,8 @@ fn layer(entries: &[Entry<'_>]) -> Vec<u8> {
 }
 
 fn archive(layers: &[Vec<u8>]) -> Vec<u8> {
-    let digests = layers.iter().map(|layer| format!("sha256:{}", hex(&Sha256::digest(layer))));
+    let digests =
+        layers.iter().map(|layer| format!("sha256:{}", hex::encode(Sha256::digest(layer))));
     let rootfs = json!({ "diff_ids": Vec::from_iter(digests) });
     let config = json!({ "os": "linux", "architecture": ARCHITECTURE, "rootfs": rootfs });
     let names = Vec::from_iter((0..layers.len()).map(|index| format!("{index}.tar")));

@@ -16,7 +16,7 @@ use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
 use tar::EntryType;
 
-use crate::archive::{Archive, hex, too_large};
+use crate::archive::{Archive, too_large};
 use crate::paths::resolve;
 
 /// The limit for an archive, and for the files in all of its layers.
@@ -86,7 +86,7 @@ impl<'a> Unpacker<'a> {
         }
         let mut meter = layer.into_inner();
         io::copy(&mut meter, &mut io::sink())?;
-        Ok(hex(&meter.hasher.finalize()))
+        Ok(hex::encode(meter.hasher.finalize()))
     }
 
     fn apply(&mut self, name: &Path, entry: &mut tar::Entry<'_, impl Read>) -> Result<()> {

@@ -39,7 +39,7 @@ impl FromStr for Hash256 {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let bytes = from_hex(text).and_then(|bytes| bytes.try_into().ok());
+        let bytes = hex::decode(text).ok().and_then(|bytes| bytes.try_into().ok());
         let mut hash = Self(bytes.ok_or("a hash must have 64 hex digits")?);
         hash.0.reverse();
         Ok(hash)
@@ -77,14 +77,4 @@ impl fmt::Debug for Hash256 {
 pub(crate) fn count_hashes<T>(function: impl FnOnce() -> T) -> (T, u64) {
     let before = HASH_COUNT.get();
     (function(), HASH_COUNT.get() - before)
-}
-
-pub(crate) fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let (pairs, []) = text.as_bytes().as_chunks() else { return None };
-    let digit = |byte: u8| char::from(byte).to_digit(16);
-    pairs.iter().map(|&[high, low]| u8::try_from(digit(high)? * 16 + digit(low)?).ok()).collect()
-}
-
-pub(crate) fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -3,7 +3,7 @@
 //! They come from `test/headers/firstEleven.txt` and `test/test_txVerify.py` in
 //! <https://github.com/ethereum/btcrelay>.
 
-use crate::hash::{Hash256, from_hex};
+use crate::hash::Hash256;
 use crate::header::{Params, RawHeader};
 use crate::u256::U256;
 
@@ -42,5 +42,5 @@ pub fn block_100_000() -> (RawHeader, [Hash256; 4]) {
 }
 
 fn header(hex: &str) -> RawHeader {
-    RawHeader(from_hex(hex).expect("it is hex"))
+    RawHeader(hex::decode(hex).expect("it is hex"))
 }

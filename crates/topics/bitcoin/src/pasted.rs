@@ -8,7 +8,7 @@ mod merkle_block;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::hash::{Hash256, from_hex};
+use crate::hash::Hash256;
 use crate::header::RawHeader;
 use crate::merkle::Proof;
 
@@ -54,7 +54,8 @@ pub fn parse(input: &[u8]) -> Result<Claim, String> {
         if [0, TXID_DIGITS, HEADER_DIGITS, HEADER_DIGITS + TXID_DIGITS].contains(&hex.len()) {
             return Err("the input contains no Merkle proof".into());
         }
-        return merkle_block::parse(&from_hex(&hex).ok_or("the number of hex digits is odd")?);
+        let bytes = hex::decode(&hex).map_err(|_| "the number of hex digits is odd")?;
+        return merkle_block::parse(&bytes);
     };
     let (before, rest) = text.split_at(start);
     let (json, after) = rest.split_at(rest.rfind('}').map_or(rest.len(), |end| end + 1));
@@ -93,5 +94,5 @@ fn header_and_txid(words: &[&str]) -> Result<(RawHeader, Hash256), String> {
         }
         _ => hex.split_at(HEADER_DIGITS),
     };
-    Ok((RawHeader(from_hex(header).expect("the digits were checked")), txid.parse()?))
+    Ok((RawHeader(hex::decode(header).expect("the digits were checked")), txid.parse()?))
 }

@@ -24,7 +24,6 @@ use rustls::{
 };
 use splitbrain_core::NodeId;
 
-use super::users::hex;
 use super::{in_file, write_secret};
 use crate::Address;
 
@@ -203,7 +202,7 @@ pub fn make_certificates(
 /// authority can sign further certificates later.
 fn authority(key: &KeyPair) -> CertificateParams {
     let mut authority = CertificateParams::default();
-    let id = hex(&authority.key_identifier(key)[..4]);
+    let id = hex::encode(&authority.key_identifier(key)[..4]);
     authority.distinguished_name = named(&format!("splitbrain cluster {id}"));
     authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];

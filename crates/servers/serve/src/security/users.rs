@@ -117,7 +117,8 @@ impl User {
         let parts: Vec<&str> = secret.split(':').collect();
         let parsed = match parts[..] {
             [HASH, rounds, salt, hash] => {
-                rounds.parse().ok().zip(bytes(salt)).zip(bytes(hash).filter(|it| it.len() == 32))
+                let hash = hex::decode(hash).ok().filter(|hash| hash.len() == 32);
+                rounds.parse().ok().zip(hex::decode(salt).ok()).zip(hash)
             }
             _ => None,
         };
@@ -147,7 +148,7 @@ pub fn add_user(
     }
     let (password, rounds) = match password {
         Some(password) => (password, ROUNDS),
-        None => (hex(&random::<16>().map_err(io::Error::other)?), ROUNDS_OF_RANDOM),
+        None => (hex::encode(random::<16>().map_err(io::Error::other)?), ROUNDS_OF_RANDOM),
     };
     let file = folder.join(FILE);
     let text = if has_users(folder) { read_file(&file)? } else { String::new() };
@@ -162,7 +163,7 @@ fn line(name: &str, role: Role, password: &str, rounds: NonZeroU32) -> Result<St
     let (salt, mut hash) = (random::<16>()?, [0; digest::SHA256_OUTPUT_LEN]);
     pbkdf2::derive(ALGORITHM, rounds, &salt, password.as_bytes(), &mut hash);
     let role = ROLES.iter().find(|(_, it)| *it == role).map_or("read", |(role, _)| role);
-    Ok(format!("{name} {role} {HASH}:{rounds}:{}:{}", hex(&salt), hex(&hash)))
+    Ok(format!("{name} {role} {HASH}:{rounds}:{}:{}", hex::encode(salt), hex::encode(hash)))
 }
 
 fn random<const LENGTH: usize>() -> Result<[u8; LENGTH], String> {
@@ -171,16 +172,6 @@ fn random<const LENGTH: usize>() -> Result<[u8; LENGTH], String> {
     filled
         .map(|()| bytes)
         .map_err(|_| "failed to get random bytes from the operating system".into())
-}
-
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-fn bytes(hex: &str) -> Option<Vec<u8>> {
-    let digits = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    let (pairs, rest) = hex.as_bytes().as_chunks::<2>();
-    if rest.is_empty() { pairs.iter().map(|pair| digits(pair)).collect() } else { None }
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! Decodes the values of a row.
 
-use std::fmt::Write;
-
 use serde_json::Value;
 
 use super::image::{Image, u32_at};
@@ -38,7 +36,7 @@ pub(super) fn values(image: &Image, record: &[u8]) -> Option<Vec<Value>> {
             1..=6 => integer(bytes).into(),
             7 => f64::from_be_bytes(bytes.try_into().ok()?).into(),
             8 | 9 => (serial_type - 8).into(),
-            _ if serial_type % 2 == 0 => hex(bytes).into(),
+            _ if serial_type % 2 == 0 => hex::encode_upper(bytes).into(),
             _ => text(image, bytes)?.into(),
         });
     }
@@ -58,14 +56,6 @@ const fn length_of(serial_type: usize) -> usize {
 fn integer(bytes: &[u8]) -> i64 {
     let sign = if bytes[0] >= 0x80 { -1 } else { 0 };
     bytes.iter().fold(sign, |value, byte| value << 8 | i64::from(*byte))
-}
-
-fn hex(bytes: &[u8]) -> String {
-    let mut digits = String::new();
-    for byte in bytes {
-        _ = write!(digits, "{byte:02X}");
-    }
-    digits
 }
 
 fn text(image: &Image, bytes: &[u8]) -> Option<String> {

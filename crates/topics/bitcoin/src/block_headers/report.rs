@@ -3,7 +3,6 @@
 use splitbrain::task::Finding;
 
 use super::case::{Case, Output};
-use crate::hash::to_hex;
 use crate::header::{Header, Params, RawHeader};
 use crate::oracle::{climb, validate};
 
@@ -22,7 +21,7 @@ pub(super) fn finding(case: &Case) -> Finding {
 pub(super) fn input(case: &Case) -> Vec<String> {
     match case {
         Case::Decode(raw) => {
-            let rows = raw.chunks(32).map(|bytes| row("", &to_hex(bytes)));
+            let rows = raw.chunks(32).map(|bytes| row("", &hex::encode(bytes)));
             [row("input", &format!("{} bytes", raw.len()))].into_iter().chain(rows).collect()
         }
         Case::Target(bits) => vec![row("bits", &format!("{bits:#010x}"))],

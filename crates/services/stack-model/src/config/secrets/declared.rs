@@ -138,9 +138,8 @@ impl Declared {
 
     /// A program can only print such a key in an encoding.
     fn add_binary_secret(&mut self, bytes: &[u8]) {
-        let in_hex: Vec<_> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-        self.add_secret(&in_hex.concat());
-        self.add_secret(&in_hex.concat().to_uppercase());
+        self.add_secret(&hex::encode(bytes));
+        self.add_secret(&hex::encode_upper(bytes));
         self.add_secret(&STANDARD.encode(bytes));
         self.add_secret(String::from_utf8_lossy(bytes).trim());
     }

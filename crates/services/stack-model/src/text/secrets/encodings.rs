@@ -4,7 +4,6 @@
 //! in a form. So instead of listing the spellings, this module undoes all escapes in both the text
 //! and the secret. Base64 and hex have few spellings, and those are listed.
 
-use std::fmt::Write as _;
 use std::ops::Range;
 
 use base64::Engine as _;
@@ -139,11 +138,7 @@ pub(super) fn binary_spellings(secret: &str) -> Vec<String> {
     if secret.len() < ENCODED_MIN {
         return Vec::new();
     }
-    let mut in_hex = String::new();
-    for byte in secret.bytes() {
-        _ = write!(in_hex, "{byte:02x}");
-    }
-    let mut spellings = vec![in_hex.to_uppercase(), in_hex];
+    let mut spellings = vec![hex::encode_upper(secret), hex::encode(secret)];
     // Base64 encodes three bytes at a time, so a secret can start at three different positions.
     for offset in 0..3 {
         let bytes = [&[0; 2][..offset], secret.as_bytes()].concat();
