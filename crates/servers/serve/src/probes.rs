@@ -150,15 +150,18 @@ fn answer(mut stream: TcpStream, figures: impl Fn() -> Figures) -> io::Result<()
             length => request.extend_from_slice(&piece[..length]),
         }
     }
-    let text = String::from_utf8_lossy(&request);
-    let mut words = text.split(' ');
-    let (status, body) = match (words.next(), words.next()) {
+
+    // Only the request line matters, and it is parsed even if the headers do not fit.
+    let mut head = httparse::Request::new(&mut []);
+    _ = head.parse(&request);
+
+    let (status, body) = match (head.method, head.path) {
         (Some("GET" | "HEAD"), Some(path)) => {
             figures().answer(path.split('?').next().unwrap_or_default())
         }
         _ => ("400 Bad Request", "only GET requests are supported\n".into()),
     };
-    let body = if text.starts_with("HEAD ") { "" } else { &body };
+    let body = if head.method == Some("HEAD") { "" } else { &body };
     let length = body.len();
     write!(
         stream,
