@@ -23,7 +23,7 @@ struct Summary {
 }
 
 pub(crate) fn is_installed() -> bool {
-    Command::new("oha").arg("--version").output().is_ok()
+    which::which_global("oha").is_ok()
 }
 
 /// The arguments for an open-loop test. oha only sends on an idle connection, so it needs enough of

@@ -39,9 +39,9 @@ impl Program {
         let metadata = match program.metadata() {
             Ok(metadata) => metadata,
             Err(_) if program.components().count() == 1 => {
-                return in_path(program)
+                return which::which_global(program)
                     .map(found)
-                    .ok_or_else(|| HostError::NoSuchProgram(program.into()));
+                    .map_err(|_| HostError::NoSuchProgram(program.into()));
             }
             Err(_) => return Err(HostError::NoSuchProgram(program.into())),
         };
@@ -91,14 +91,6 @@ impl Program {
         line.filter(|line| line.starts_with(b"#!"))
             .map_or_else(String::new, |line| format!(": `{}`", crate::protocol::shown(line)))
     }
-}
-
-fn in_path(name: &Path) -> Option<PathBuf> {
-    let executable = |path: &PathBuf| {
-        path.metadata().is_ok_and(|data| data.is_file() && data.permissions().mode() & 0o111 != 0)
-    };
-    let path = std::env::var_os("PATH")?;
-    std::env::split_paths(&path).map(|folder| folder.join(name)).find(executable)
 }
 
 /// A running program, in a process group of its own, with three non-blocking pipes.

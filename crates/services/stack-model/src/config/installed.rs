@@ -1,7 +1,6 @@
 //! Finds the installed programs that a system needs.
 
 use std::ffi::OsString;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -60,10 +59,8 @@ impl Installed {
 }
 
 fn find(directories: &[PathBuf], name: &str) -> Option<PathBuf> {
-    let is_program = |file: &PathBuf| {
-        file.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
-    };
-    directories.iter().map(|directory| directory.join(name)).find(is_program)
+    let path = std::env::join_paths(directories).ok()?;
+    which::which_in_global(name, Some(path)).ok()?.next()
 }
 
 fn find_server(preset: &Preset, path: &[PathBuf]) -> Result<Option<PathBuf>> {
