@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use walkdir::{DirEntry, WalkDir};
 
 /// The files of the project.
 pub(crate) struct Tree {
@@ -141,19 +142,17 @@ fn tracked(root: &Path) -> Option<Vec<String>> {
 
 /// Every file below the root, except for build output. This is for a source archive without git.
 pub(crate) fn walked(root: &Path) -> Result<Vec<String>> {
+    let is_output = |entry: &DirEntry| {
+        let is_named = |name: &&str| entry.file_name() == *name;
+        entry.file_type().is_dir() && ["target", ".git", ".splitbrain"].iter().any(is_named)
+    };
+
     let mut files = Vec::new();
-    let mut folders = vec![root.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(&folder).with_context(|| format!("list {}", folder.display()))? {
-            let path = entry?.path();
-            let name = path.file_name().unwrap_or_default();
-            if path.is_dir() {
-                if name != "target" && name != ".git" && name != ".splitbrain" {
-                    folders.push(path);
-                }
-            } else if let Ok(relative) = path.strip_prefix(root) {
-                files.push(relative.to_string_lossy().replace('\\', "/"));
-            }
+    let walk = WalkDir::new(root).min_depth(1).sort_by_file_name();
+    for entry in walk.into_iter().filter_entry(|entry| !is_output(entry)) {
+        let entry = entry?;
+        if !entry.path().is_dir() {
+            files.push(entry.path().strip_prefix(root)?.to_string_lossy().replace('\\', "/"));
         }
     }
     Ok(files)

@@ -5,6 +5,8 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use walkdir::{DirEntry, WalkDir};
+
 /// The path from this package to the workspace.
 const ROOT: &str = "../../..";
 
@@ -127,30 +129,31 @@ fn add_folders(folders: Vec<String>, list: &mut Listed) -> io::Result<()> {
 
 /// Adds every file below a folder, in alphabetical order.
 fn add_folder(folder: &Path, list: &mut Listed) -> io::Result<()> {
-    let mut entries: Vec<PathBuf> =
-        fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
-    entries.sort();
-    for entry in entries {
-        let name = entry.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        let is_in = |folder: &&str| entry.starts_with(Path::new(ROOT).join(folder));
-        if entry.is_file() {
-            let is_embedded = if is_in(&MANUAL) {
-                name.ends_with(".md") || name.ends_with(".svg")
-            } else if is_in(&TOUR) {
-                [".css", ".html", ".js"].iter().any(|end| name.ends_with(end))
-            } else if is_in(&FIGURES) {
-                name.ends_with(".txt")
-            } else {
-                !FILES_LEFT_OUT.contains(&name)
-            };
-            if is_embedded {
-                add(&entry, list)?;
-            }
-        } else if !LEFT_OUT.contains(&name) || name == "wrong" && MISTAKES.iter().any(is_in) {
-            add_folder(&entry, list)?;
+    let walk = WalkDir::new(folder).min_depth(1).follow_links(true).sort_by_file_name();
+    for entry in walk.into_iter().filter_entry(is_embedded) {
+        let entry = entry?;
+        if entry.file_type().is_file() {
+            add(entry.path(), list)?;
         }
     }
     Ok(())
+}
+
+fn is_embedded(entry: &DirEntry) -> bool {
+    let name = entry.file_name().to_str().unwrap_or_default();
+    let is_in = |folder: &&str| entry.path().starts_with(Path::new(ROOT).join(folder));
+
+    if entry.file_type().is_dir() {
+        !LEFT_OUT.contains(&name) || name == "wrong" && MISTAKES.iter().any(is_in)
+    } else if is_in(&MANUAL) {
+        name.ends_with(".md") || name.ends_with(".svg")
+    } else if is_in(&TOUR) {
+        [".css", ".html", ".js"].iter().any(|end| name.ends_with(end))
+    } else if is_in(&FIGURES) {
+        name.ends_with(".txt")
+    } else {
+        !FILES_LEFT_OUT.contains(&name)
+    }
 }
 
 fn add(file: &Path, list: &mut Listed) -> io::Result<()> {

@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use walkdir::WalkDir;
+
 const DIRECTORIES: [&str; 3] =
     ["crates/simulator/algorithms", "crates/checking/checkers/src/explain", "nodes"];
 
@@ -15,18 +17,14 @@ pub(crate) struct Project {
 impl Project {
     pub(crate) fn open(root: &Path) -> io::Result<Self> {
         let mut files = Vec::new();
-        let mut pending = Vec::from(DIRECTORIES.map(String::from));
-        while let Some(directory) = pending.pop() {
-            for entry in fs::read_dir(root.join(&directory))? {
-                let entry = entry?;
-                let path = format!("{directory}/{}", entry.file_name().to_string_lossy());
-                if entry.file_type()?.is_dir() {
-                    pending.push(path);
-                } else {
-                    files.push(path);
-                }
+        for entry in DIRECTORIES.iter().flat_map(|directory| WalkDir::new(root.join(directory))) {
+            let entry = entry?;
+            if !entry.file_type().is_dir() {
+                let path = entry.path().strip_prefix(root).map_err(io::Error::other)?;
+                files.push(path.to_string_lossy().replace('\\', "/"));
             }
         }
+
         files.sort();
         Ok(Self { root: root.into(), files })
     }

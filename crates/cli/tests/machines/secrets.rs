@@ -4,7 +4,6 @@
 //! The search covers every file in the project's directory, so a new kind of file needs no change
 //! here. `cargo xtask tidy` makes sure that a new message passes through the same redactor.
 
-use std::fmt::Write as _;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -14,6 +13,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use serde_json::{Value, json};
 use splitbrain_core::Rng;
+use walkdir::{DirEntry, WalkDir};
 
 use super::stack::{check, read, write};
 use super::{SPLITBRAIN, folder, told};
@@ -171,20 +171,14 @@ fn write_project(here: &Path, planter: &mut Planter) {
 
 /// The core itself, its hex, and what its Base64 looks like at each of the three offsets.
 fn traces(core: &str) -> Vec<String> {
-    let mut hex = String::new();
-    for byte in core.bytes() {
-        _ = write!(hex, "{byte:02x}");
-    }
     let stretches = (0..3).filter_map(|skipped| core.get(skipped..skipped + 6));
     let in_base64 = stretches.map(|stretch| STANDARD_NO_PAD.encode(stretch));
-    [core.into(), hex].into_iter().chain(in_base64).collect()
+    [core.into(), hex::encode(core)].into_iter().chain(in_base64).collect()
 }
 
 fn files(directory: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(directory).expect("it can be listed");
-    let entries = entries.map(|entry| entry.expect("it can be read").path());
-    let entries = entries.filter(|path| !path.is_symlink());
-    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+    let entries = WalkDir::new(directory).into_iter().map(|entry| entry.expect("it can be read"));
+    entries.filter(|entry| entry.file_type().is_file()).map(DirEntry::into_path).collect()
 }
 
 fn leaks(text: &str, cores: &[String]) -> Vec<String> {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use splitbrain_core::Fingerprint;
+use walkdir::WalkDir;
 
 /// Copies a directory to a new path, without its saved runs.
 pub fn copy(from: &Path, to: &Path) -> io::Result<()> {
@@ -65,15 +66,11 @@ pub fn checksum(path: &Path) -> io::Result<u64> {
 
 /// Lists everything under a directory in sorted order, with each directory before its contents.
 pub fn tree(directory: &Path) -> io::Result<Vec<(PathBuf, fs::Metadata)>> {
-    let paths = fs::read_dir(directory)?.map(|entry| Ok(entry?.path()));
-    let mut paths = paths.collect::<io::Result<Vec<_>>>()?;
-    paths.sort();
     let mut entries = Vec::new();
-    for path in paths {
-        let metadata = fs::symlink_metadata(&path)?;
-        let contents = if metadata.is_dir() { tree(&path)? } else { Vec::new() };
-        entries.push((path, metadata));
-        entries.extend(contents);
+    for entry in WalkDir::new(directory).min_depth(1).sort_by_file_name() {
+        let entry = entry?;
+        let metadata = entry.metadata()?;
+        entries.push((entry.into_path(), metadata));
     }
     Ok(entries)
 }

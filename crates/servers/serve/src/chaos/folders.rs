@@ -5,6 +5,7 @@ use std::io;
 use std::path::Path;
 
 use splitbrain_core::Rng;
+use walkdir::WalkDir;
 
 use crate::disk::segment_number;
 
@@ -16,13 +17,14 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     if to.exists() {
         fs::remove_dir_all(to)?;
     }
-    fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
+
+    for entry in WalkDir::new(from).sort_by_file_name() {
         let entry = entry?;
-        if entry.file_type()?.is_dir() {
-            copy(&entry.path(), &to.join(entry.file_name()))?;
+        let copy = to.join(entry.path().strip_prefix(from).map_err(io::Error::other)?);
+        if entry.path().is_dir() {
+            fs::create_dir_all(copy)?;
         } else {
-            fs::copy(entry.path(), to.join(entry.file_name()))?;
+            fs::copy(entry.path(), copy)?;
         }
     }
     Ok(())
