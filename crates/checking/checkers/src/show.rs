@@ -1,21 +1,18 @@
-//! Findings as lines for a terminal, as a drawing, and as an HTML page.
+//! Findings as lines for a terminal, and as a drawing.
 //!
 //! PROBLEM     "Not serializable" convinces nobody. A colleague wants to see which client read
 //!             which value, and which step was impossible.
 //! IDEA        A finding contains its proof as data. All forms show the same things: the operations
 //!             that matter, on one line per client; the longest order that was possible, or the
 //!             cycle; and a plain sentence for each step.
-//! RULES       The same verdict gives the same bytes. Texts from files are escaped. A page is
-//!             self-contained: it has no scripts, no fonts and no requests. Colour is never the
-//!             only sign.
+//! RULES       The same verdict gives the same bytes. Texts from files are escaped. Colour is never
+//!             the only sign.
 //! CAVEATS     If there are many operations, only the last ones are drawn, and the drawing says so.
 //!             The horizontal positions are ranks, not times, because a history may have no times.
-//! READ NEXT   lines.rs → drawing.rs → sheet.rs → page.rs
+//! READ NEXT   lines.rs → drawing.rs → sheet.rs
 
 mod drawing;
 mod lines;
-mod markdown;
-mod page;
 pub mod place;
 pub mod sheet;
 pub mod theme;
@@ -26,7 +23,6 @@ use splitbrain_core::{End, Finding, OperationId, Proof};
 
 pub use drawing::drawing;
 pub use lines::lines;
-pub use page::{Page, document, meaning, page};
 
 /// An operation, or a transaction, in the form in which it is shown.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -7,7 +7,8 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use splitbrain_core::remark::{self, Kind};
 use splitbrain_core::{Finding, OperationId, SharedSort};
-use splitbrain_histories::show::{Page, drawing, lines, page, title};
+use splitbrain_histories::show::{drawing, lines, title};
+use splitbrain_run_files::page::{Page, page};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_term::text::{plural, shown as shown_in, wrapped};
 

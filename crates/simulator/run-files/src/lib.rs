@@ -5,6 +5,7 @@
 //! first, then `picture.rs`, `run_formats.rs` and `shiviz_log.rs`.
 
 pub mod kept;
+pub mod page;
 pub mod picture;
 pub mod run_formats;
 mod shiviz_log;

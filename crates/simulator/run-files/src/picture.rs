@@ -3,13 +3,13 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::meaning;
 use splitbrain_checkers::show::place::escaped;
 use splitbrain_report::trace_file::Timing;
 use splitbrain_report::{Caption, Style, transcript};
 use splitbrain_term::text::{clock, plural, shown};
 
 use crate::kept::Kept;
+use crate::page::meaning;
 
 /// The maximum number of events on the page.
 const LISTING_LINES: usize = 2_000;

@@ -1,9 +1,9 @@
 //! Tests of the output for two findings, and of texts from files that try to break out of their
 //! place.
 
-use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof, Refused, Verdict};
+use splitbrain_core::{Edge, End, Finding, OperationId, Point, Proof, Refused};
 
-use super::{Page, Shown, drawing, lines, page};
+use super::{Shown, drawing, lines};
 
 fn operation(lane: &str, text: &str, invoked: u32, completed: Option<u32>) -> Shown {
     let end = if completed.is_some() { End::Ok } else { End::Unknown };
@@ -141,19 +141,6 @@ fn drawings_cut_no_label() {
     assert_eq!(places.len(), 6, "{places:?}");
 }
 
-#[test]
-fn a_page_needs_nothing_else_and_explains_each_finding_once() {
-    let (finding, operations) = stale();
-    let verdict = Verdict { findings: vec![finding.clone(), finding], ..Verdict::default() };
-    let what = Page { title: "f.edn", model: "register", operations: 4, verdict: &verdict };
-    let html = page(&what, &of(&operations));
-    assert_eq!(html.matches("<figure>").count(), 2);
-    assert_eq!(html.matches("<summary>").count(), 1);
-    for asks in ["src=", "href=", "url(http", "@import", "<script"] {
-        assert!(!html.contains(asks), "{asks}");
-    }
-}
-
 /// Texts from files stay texts: they never become markup.
 #[test]
 fn hostile_texts_stay_texts() {
@@ -165,9 +152,7 @@ fn hostile_texts_stay_texts() {
         operation.lane = evil.into();
         operation.text = evil.repeat(50);
     }
-    let verdict = Verdict { findings: vec![finding.clone()], ..Verdict::default() };
-    let what = Page { title: evil, model: evil, operations: 4, verdict: &verdict };
-    let html = page(&what, &of(&operations));
+    let html = drawing(&finding, &of(&operations));
     assert!(!html.contains("<script>") && !html.contains('\u{202e}') && !html.contains('\u{1b}'));
     for line in lines(&finding, &of(&operations), 80) {
         assert!(splitbrain_term::text::width(&line) <= 80 && !line.contains('\u{1b}'), "{line}");

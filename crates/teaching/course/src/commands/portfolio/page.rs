@@ -3,8 +3,8 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_checkers::show::document;
 use splitbrain_checkers::show::place::escaped;
+use splitbrain_run_files::page::document;
 use splitbrain_search::grade::Medal;
 use splitbrain_sim::measures::{Amount, Reading};
 use splitbrain_term::text::plural;

@@ -1,11 +1,11 @@
-//! A verdict as one self-contained HTML file.
+//! A verdict as one self-contained HTML file, without scripts, fonts or requests.
 
+use pulldown_cmark::{Event, HeadingLevel, Parser, Tag, TagEnd};
+use splitbrain_checkers::explain;
+use splitbrain_checkers::show::place::escaped;
+use splitbrain_checkers::show::{Shown, drawing, lines, theme, title};
 use splitbrain_core::{Finding, OperationId, Proof, Validity, Verdict};
 use splitbrain_term::text::{count, shown};
-
-use super::lines::{self};
-use super::place::escaped;
-use super::{Shown, drawing, markdown, theme, title};
 
 /// The maximum number of findings that are drawn. The others are only counted.
 const FINDINGS_MAX: usize = 50;
@@ -46,23 +46,6 @@ td{padding:2px 16px 2px 0;vertical-align:top}
 ";
 
 /// Returns the page as HTML.
-///
-/// ```
-/// use splitbrain_checkers::show::{Page, Shown, page};
-/// use splitbrain_core::{End, OperationId, Verdict};
-///
-/// let verdict = Verdict::default();
-/// let show = |_: OperationId| Shown {
-///     lane: "c1".into(),
-///     text: "read x → 1".into(),
-///     invoked: 0,
-///     completed: Some(1),
-///     end: End::Ok,
-/// };
-/// let what = Page { title: "a <history>", model: "register", operations: 1, verdict: &verdict };
-/// let html = page(&what, &show);
-/// assert!(html.starts_with("<!doctype html>") && html.contains("a &lt;history&gt;"));
-/// ```
 pub fn page(what: &Page<'_>, show: &dyn Fn(OperationId) -> Shown) -> String {
     let Page { title, model, operations, verdict } = what;
     let title = escaped(&shown(title, 200));
@@ -120,15 +103,39 @@ pub fn meaning(id: &str) -> Option<String> {
     Some(format!(
         "<details><summary>What {} means</summary>\n{}</details>\n",
         escaped(&shown(id, 40)),
-        markdown::html(crate::explain(id)?)
+        explanation(explain(id)?)
     ))
+}
+
+/// Renders an `explain` page below the page's own headings. Links become plain text, because their
+/// targets are not in this file.
+fn explanation(markdown: &str) -> String {
+    let lower = |level: HeadingLevel| {
+        HeadingLevel::try_from(level as usize + 2).unwrap_or(HeadingLevel::H6)
+    };
+    let events = Parser::new(markdown).filter_map(|event| match event {
+        Event::Start(Tag::Link { .. }) | Event::End(TagEnd::Link) => None,
+        Event::Start(Tag::Heading { level, id, classes, attrs }) => {
+            Some(Event::Start(Tag::Heading { level: lower(level), id, classes, attrs }))
+        }
+        Event::End(TagEnd::Heading(level)) => Some(Event::End(TagEnd::Heading(lower(level)))),
+        // The style of `<code>` is meant for words in a sentence.
+        Event::Start(Tag::CodeBlock(_)) => Some(Event::Html("<pre>".into())),
+        Event::End(TagEnd::CodeBlock) => Some(Event::Html("</pre>\n".into())),
+        Event::Html(text) | Event::InlineHtml(text) => Some(Event::Text(text)),
+        other => Some(other),
+    });
+
+    let mut html = String::new();
+    pulldown_cmark::html::push_html(&mut html, events);
+    html
 }
 
 /// Returns the HTML of one finding: its sentence, its drawing and its steps. The first finding of
 /// each kind also gets its explanation.
-fn section(finding: &Finding, show: &dyn Fn(OperationId) -> Shown, explain: bool) -> String {
-    let steps = lines::lines(finding, show, 110).join("\n");
-    let meaning = if explain { meaning(&finding.id).unwrap_or_default() } else { String::new() };
+fn section(finding: &Finding, show: &dyn Fn(OperationId) -> Shown, is_first: bool) -> String {
+    let steps = lines(finding, show, 110).join("\n");
+    let meaning = if is_first { meaning(&finding.id).unwrap_or_default() } else { String::new() };
     let title = title(&finding.id).map_or(String::new(), |title| format!(": {title}"));
     let legend = match &finding.proof {
         Some(Proof::Cycle(_)) => {
@@ -150,4 +157,53 @@ fn section(finding: &Finding, show: &dyn Fn(OperationId) -> Shown, explain: bool
         drawing(finding, show),
         escaped(&steps)
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_core::End;
+
+    use super::*;
+
+    /// A page with two findings of one kind, and `text` wherever a history can put its own words.
+    fn page_with(id: &str, text: &str) -> String {
+        let finding = Finding::new(id.to_owned(), text).operations([OperationId(0)]);
+        let verdict = Verdict { findings: vec![finding.clone(), finding], ..Verdict::default() };
+        let show = |_| Shown {
+            lane: text.into(),
+            text: text.repeat(50),
+            invoked: 0,
+            completed: Some(1),
+            end: End::Ok,
+        };
+
+        page(&Page { title: text, model: text, operations: 1, verdict: &verdict }, &show)
+    }
+
+    #[test]
+    fn a_page_needs_nothing_else_and_explains_each_finding_once() {
+        for id in splitbrain_checkers::ids() {
+            let html = page_with(id, "read x");
+            assert_eq!(html.matches("<figure>").count(), 2);
+            assert_eq!(html.matches("<summary>").count(), 1);
+            for request in ["src=", "href=", "url(http", "@import", "<script"] {
+                assert!(!html.contains(request), "{id}: {request}");
+            }
+        }
+    }
+
+    #[test]
+    fn text_from_a_history_never_becomes_markup() {
+        let hostile = "\"/></text></svg><script>alert(1)</script>\u{202e}\u{1b}[31m&amp;";
+        let html = page_with(hostile, hostile);
+        assert!(!html.contains("<script>") && !html.contains(['\u{202e}', '\u{1b}']));
+    }
+
+    #[test]
+    fn an_explanation_fits_into_a_page() {
+        assert_eq!(
+            explanation("# A\n\n[*b*](c.md) <d>\n\n```text\n1 < 2\n```\n"),
+            "<h3>A</h3>\n<p><em>b</em> &lt;d&gt;</p>\n<pre>1 &lt; 2\n</pre>\n"
+        );
+    }
 }
