@@ -9,10 +9,11 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{env, thread};
 
 use anyhow::{Context, Result, bail, ensure};
+use tempfile::TempDir;
 
 use crate::examples::{Example, examples};
 use crate::tree::Tree;
@@ -130,7 +131,7 @@ fn check_page(tree: &Tree, program: &Path, page: &str) -> Result<bool> {
 /// The folders of somebody who tries the examples of one page.
 struct Reader {
     /// Contains `home`, and the output of the last command.
-    scratch: PathBuf,
+    scratch: TempDir,
     /// The folder in which the reader begins.
     home: PathBuf,
     current: PathBuf,
@@ -138,10 +139,9 @@ struct Reader {
 
 impl Reader {
     fn new(tree: &Tree, page: &str) -> Result<Self> {
-        let name = format!("splitbrain-{}-{}", std::process::id(), page.replace(['/', '.'], "-"));
-        let scratch = env::temp_dir().canonicalize()?.join(name);
-        fs::create_dir(&scratch).with_context(|| format!("make {}", scratch.display()))?;
-        let home = scratch.join("home");
+        let prefix = format!("splitbrain-{}-", page.replace(['/', '.'], "-"));
+        let scratch = TempDir::with_prefix(prefix).context("make a temporary directory")?;
+        let home = scratch.path().canonicalize()?.join("home");
         let reader = Self { scratch, current: home.clone(), home };
         for file in tree.files.iter().filter(|file| file.starts_with("demos/")) {
             let copy = reader.home.join(file);
@@ -178,7 +178,7 @@ impl Reader {
 
     /// The exit status of a program, its standard output, and its standard error.
     fn output(&self, program: &mut Command) -> Result<(i32, String, String)> {
-        let [out, err] = ["out", "err"].map(|name| self.scratch.join(name));
+        let [out, err] = ["out", "err"].map(|name| self.scratch.path().join(name));
         program.current_dir(&self.current).env("NO_COLOR", "1");
         // No example may open a browser.
         program.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY");
@@ -195,12 +195,6 @@ impl Reader {
         let status = child.wait()?.code().context("it was ended by a signal")?;
         let text = |file| fs::read(file).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         Ok((status, text(out)?, text(err)?))
-    }
-}
-
-impl Drop for Reader {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.scratch);
     }
 }
 
@@ -230,7 +224,7 @@ mod tests {
     #[test]
     fn a_reader_has_the_demos_and_stays_in_the_folder_of_the_page() {
         let mut reader = Reader::new(&Tree::find().unwrap(), "test").unwrap();
-        let scratch = reader.scratch.clone();
+        let scratch = reader.scratch.path().to_owned();
         let mut check = |lines: &str, complaint: &str| {
             let example = examples(&format!("```console\n$ {lines}\n```")).unwrap().remove(0);
             let said = reader.enter(&example, Command::new("ls")).err().map(|it| it.to_string());

@@ -1,13 +1,14 @@
 //! `splitbrain build`: a built-in node as a program of its own.
 
-use std::fs;
 use std::path::PathBuf;
+use std::{fs, io};
 
 use anyhow::{Context, Result};
 use clap::Args;
 use splitbrain_builder::Program;
 use splitbrain_runner::outputs::{self, Kind};
 use splitbrain_term::write_out;
+use tempfile::NamedTempFile;
 
 use crate::{catalog, compiled};
 
@@ -40,12 +41,12 @@ pub(crate) fn build(options: &Build) -> Result<u8> {
     };
     let made = compiled::file(&node, &program?.for_long_jobs())?;
     // An earlier program with this name may still run, so it is replaced in one step.
-    let new = file.with_added_extension(std::process::id().to_string());
-    let written = fs::copy(made, &new).and_then(|_| fs::rename(&new, &file));
-    if written.is_err() {
-        let _ = fs::remove_file(&new);
-    }
-    written.with_context(|| format!("failed to write {}", file.display()))?;
+    let replace = || -> io::Result<()> {
+        let new = NamedTempFile::new_in(file.with_file_name("."))?.into_temp_path();
+        fs::copy(&made, &new)?;
+        Ok(new.persist(&file)?)
+    };
+    replace().with_context(|| format!("failed to write {}", file.display()))?;
     write_out(&format!("Built {}, a standalone executable for {}.\n", file.display(), node.name))?;
     Ok(0)
 }

@@ -5,7 +5,7 @@
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
@@ -15,12 +15,13 @@ use splitbrain_core::{EventKind, FaultKind, Trace};
 use splitbrain_report::trace_file::TraceFile;
 use splitbrain_search::{CampaignOptions, Control, Plan, campaign, runs};
 use splitbrain_sim::Config;
+use tempfile::TempDir;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_splitbrain");
 
 /// `splitbrain view` in a folder with one failing run.
 struct Site {
-    folder: PathBuf,
+    folder: TempDir,
     program: Child,
     address: String,
     key: String,
@@ -28,9 +29,8 @@ struct Site {
 
 impl Site {
     fn open(name: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("splitbrain-{name}-{}", std::process::id()));
-        let _ = fs::remove_dir_all(&folder);
-        keep_split_brain(&folder.join(runs::RUNS).join("0001-primary-backup"));
+        let folder = TempDir::with_prefix(name).unwrap();
+        keep_split_brain(&folder.path().join(runs::RUNS).join("0001-primary-backup"));
         let mut command = Command::new(PROGRAM);
         command.args(["view", "--port", "0"]).current_dir(&folder).stdout(Stdio::piped());
         let mut program =
@@ -100,7 +100,6 @@ impl Drop for Site {
     fn drop(&mut self) {
         let _ = self.program.kill();
         let _ = self.program.wait();
-        let _ = fs::remove_dir_all(&self.folder);
     }
 }
 
@@ -169,7 +168,7 @@ fn a_failing_run_is_changed_kept_and_tested() {
     // The test runs as it is, and fails as the run does.
     let test = site.get(&format!("/api/v1/runs/{first}/test"));
     assert!(test.contains("/// LIN-LOST-WRITE: "), "{test}");
-    fs::write(site.folder.join("test.rs"), &test).unwrap();
+    fs::write(site.folder.path().join("test.rs"), &test).unwrap();
     let compiler = Command::new("rustc")
         .args(["--test", "--edition", "2024", "test.rs"])
         .current_dir(&site.folder)
@@ -179,7 +178,7 @@ fn a_failing_run_is_changed_kept_and_tested() {
     let mut path = Path::new(PROGRAM).parent().unwrap().as_os_str().to_owned();
     path.push(":");
     path.push(std::env::var_os("PATH").unwrap());
-    let tested = Command::new(site.folder.join("test")).env("PATH", path).output().unwrap();
+    let tested = Command::new(site.folder.path().join("test")).env("PATH", path).output().unwrap();
     let said = String::from_utf8_lossy(&tested.stdout);
     assert!(!tested.status.success() && said.contains("LIN-LOST-WRITE"), "{said}");
 }

@@ -1,9 +1,9 @@
 //! Comparisons: nodes that pass, but are worse; and baselines as people keep them.
 
+use std::fs;
 use std::panic::catch_unwind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::{env, fs, process};
 
 use splitbrain::workload::echo::{Echo, Request, Response};
 use splitbrain::{Context, ErrorCode, Node, NodeId, RequestId, Test, ms};
@@ -84,10 +84,6 @@ fn words(text: &impl ToString) -> String {
     text.to_string().split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-fn file(name: &str) -> PathBuf {
-    env::temp_dir().join(format!("splitbrain-baseline-{}-{name}.json", process::id()))
-}
-
 #[test]
 fn a_node_that_passes_may_be_worse() {
     fn check<const FLAW: u8>(measure: &str) {
@@ -115,7 +111,8 @@ fn a_comparison_continues_while_a_metric_leans_one_way() {
     let continued = new().compare_with(&old());
     assert!(continued.is_worse(), "{continued}");
 
-    let file = file("continued");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("baseline.json");
     old().compare(&file);
     assert!(new().compare(&file).is_worse());
     assert!(words(&old().compare(&file)).contains("200 runs"));
@@ -123,7 +120,6 @@ fn a_comparison_continues_while_a_metric_leans_one_way() {
     fs::remove_file(&file).unwrap();
     old().seeds(0..200).compare(&file);
     assert_eq!(new().compare(&file).to_string(), fixed.to_string());
-    fs::remove_file(file).unwrap();
 }
 
 #[test]
@@ -143,7 +139,8 @@ fn a_failure_or_too_few_clusters_are_not_valid() {
 
 #[test]
 fn a_baseline_is_written_once_and_then_holds() {
-    let file = file("kept");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("baseline.json");
     assert!(!test::<GOOD>().compare(&file).is_valid());
     let text = fs::read_to_string(&file).unwrap();
     assert!(words(&test::<CHATTY>().compare(&file)).contains("To accept this change, delete"));
@@ -157,7 +154,6 @@ fn a_baseline_is_written_once_and_then_holds() {
     let panic = catch_unwind(|| test::<GOOD>().nodes(2).compare(&file)).unwrap_err();
     let said = panic.downcast_ref::<String>().unwrap();
     assert!(said.contains("not tested on the same runs"), "{said}");
-    fs::remove_file(file).unwrap();
 }
 
 fn baseline(luck: u64, seeds: u64) -> Baseline {

@@ -1,8 +1,8 @@
 //! Verdicts, saved runs and sweeps under load. The node is an echo server whose handler takes 5 ms,
 //! so it serves 200 users per second.
 
+use std::fs;
 use std::sync::atomic::AtomicBool;
-use std::{fs, process};
 
 use splitbrain::load::{Amount, Deployment, Limit, Load, Measure, Part};
 use splitbrain::{Config, Test, ms};
@@ -61,7 +61,8 @@ fn a_queue_that_outlasts_the_run_is_no_lack_of_progress() {
 
 #[test]
 fn a_long_run_is_kept_with_its_chart_and_a_short_trace() {
-    let runs = std::env::temp_dir().join(format!("splitbrain-under-load-{}", process::id()));
+    let temporary = tempfile::tempdir().unwrap();
+    let runs = temporary.path().join("runs");
     let (echo, all) = (splitbrain::subject::<Echo>("echo"), [shop(5_000).limit(recovery())]);
     let session = Session { runs: runs.clone(), ..Session::here(false) };
     let asked = Asked::default();
@@ -74,7 +75,6 @@ fn a_long_run_is_kept_with_its_chart_and_a_short_trace() {
     assert!(chart.moment().is_some() && chart.svg() == file("chart.svg"));
     let again = Test::<Echo>::new().replay(&file("recipe.json"));
     assert!(!again.is_valid() && again.to_string().contains('▲'), "{again}");
-    fs::remove_dir_all(runs).unwrap();
 }
 
 #[test]

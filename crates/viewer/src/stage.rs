@@ -13,7 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::pieces::{self, Piece};
-use crate::site::{Site, new_key};
+use crate::site::Site;
 use crate::{branches, tour};
 
 /// What the page asks for.
@@ -78,13 +78,10 @@ fn record(
     order: &Value,
     run: impl FnOnce(&mut Command) -> Result<()>,
 ) -> Result<Vec<u8>> {
-    let folder = std::env::temp_dir().join(format!("splitbrain-stage-{}", new_key()));
-    fs::create_dir(&folder).context("failed to create a temporary directory")?;
-    let (order_file, film_file) = (folder.join("order.json"), folder.join("film"));
-    let film = fs::write(&order_file, order.to_string())
-        .map_err(Into::into)
-        .and_then(|()| run(Command::new(program).arg("stage").arg(&order_file).arg(&film_file)))
-        .and_then(|()| Ok(fs::read(&film_file)?));
-    let _ = fs::remove_dir_all(&folder);
-    film
+    let directory = tempfile::tempdir().context("failed to create a temporary directory")?;
+    let [order_file, film_file] = ["order.json", "film"].map(|name| directory.path().join(name));
+
+    fs::write(&order_file, order.to_string())?;
+    run(Command::new(program).arg("stage").arg(&order_file).arg(&film_file))?;
+    Ok(fs::read(&film_file)?)
 }

@@ -75,8 +75,8 @@ mod tests {
 
     #[test]
     fn only_known_names_are_read() {
-        let folder = std::env::temp_dir().join(format!("splitbrain-web-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path().to_owned();
         std::fs::write(folder.join("api.js"), "new").unwrap();
         std::fs::write(folder.join("secret"), "no").unwrap();
         for name in names() {
@@ -87,7 +87,6 @@ mod tests {
         for name in ["secret", "../secret", "./api.js", ""] {
             assert_eq!(text(name, Some(&folder)), None, "{name}");
         }
-        std::fs::remove_dir_all(&folder).unwrap();
     }
 
     #[test]

@@ -1,9 +1,10 @@
 //! Tests of the job list, and of the queue and the runner in temporary repositories.
 
+use std::fs;
 use std::time::{Duration, Instant};
-use std::{env, fs, process};
 
 use splitbrain_term::Interrupt;
+use tempfile::TempDir;
 
 use super::jobs::{self, Job};
 use super::queue::{self, CatchUp, PASSED, clean_commit, git};
@@ -17,15 +18,17 @@ struct Repository {
     tree: Tree,
     jobs: Vec<Job>,
     timeout: Duration,
+    _directory: TempDir,
 }
 
 impl Repository {
     fn new(name: &str, scripts: &[(&str, &str)]) -> Self {
-        let root = env::temp_dir().join(format!("splitbrain-ci-{}-{name}", process::id()));
+        let directory = TempDir::with_prefix(name).unwrap();
         let mut repo = Self {
-            tree: Tree { root, files: Vec::new() },
+            tree: Tree { root: directory.path().into(), files: Vec::new() },
             jobs: Vec::new(),
             timeout: super::JOB_TIMEOUT,
+            _directory: directory,
         };
         for (name, script) in scripts {
             repo.write(&format!("{name}/test"), script);
@@ -74,12 +77,6 @@ impl Repository {
             command: &|job| self.tree.program("sh", &[&format!("{}/test", job.name)]),
         };
         runner.run(&Vec::from_iter(&self.jobs)).unwrap()
-    }
-}
-
-impl Drop for Repository {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.tree.root);
     }
 }
 

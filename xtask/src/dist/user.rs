@@ -3,15 +3,16 @@
 //! RULES       All servers listen on this machine only. `HOME` stays, because rustup and cargo have
 //!             their files there.
 
+use std::fs;
 use std::io::{BufRead, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_process::Ports;
+use tempfile::TempDir;
 
 use super::packages::Packages;
 use super::{Archive, PROGRAM, VERSION, wallet};
@@ -43,6 +44,7 @@ pub(super) struct User<'a> {
     program: PathBuf,
     archive: PathBuf,
     packages: Option<&'a Packages>,
+    _temporary: TempDir,
 }
 
 /// Something that the user does, and its name.
@@ -55,15 +57,14 @@ impl<'a> User<'a> {
         archive: &Archive,
         packages: Option<&'a Packages>,
     ) -> Result<Self> {
-        let temporary = env::temp_dir().canonicalize().context("find the temporary folder")?;
-        let is_inside = temporary.starts_with(tree.root.canonicalize()?);
+        let temporary = tempfile::tempdir().context("make a temporary directory")?;
+        let folder = temporary.path().canonicalize()?;
+        let is_inside = folder.starts_with(tree.root.canonicalize()?);
         ensure!(!is_inside, "TMPDIR must be outside of the repository");
-        let folder = temporary.join(format!("splitbrain-dist-{}", std::process::id()));
-        fs::create_dir(&folder).with_context(|| format!("make {}", folder.display()))?;
+
         let file = archive.folder.join(&archive.files()[0]);
-        let mut user = Self { tree, folder, program: PathBuf::new(), archive: file, packages };
-        user.program = archive.unpack(&user.folder)?;
-        Ok(user)
+        let program = archive.unpack(&folder)?;
+        Ok(Self { tree, folder, program, archive: file, packages, _temporary: temporary })
     }
 
     /// Takes all steps, also after a failure. Returns whether all have worked.
@@ -189,12 +190,6 @@ impl<'a> User<'a> {
         command.current_dir(&self.folder).stdin(Stdio::null()).env_remove("CARGO_TARGET_DIR");
         command.env("XDG_CACHE_HOME", self.folder.join("cache")).env("NO_COLOR", "1");
         command
-    }
-}
-
-impl Drop for User<'_> {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.folder);
     }
 }
 

@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result};
+use tempfile::TempDir;
 
 /// The file whose time says when its folder was last used.
 const USED: &str = "used";
@@ -83,23 +84,12 @@ pub(crate) fn lock(file: &Path, stop: &AtomicBool) -> io::Result<Option<File>> {
     Ok(None)
 }
 
-/// A folder that is removed when the work in it ends, however it ends.
-pub(crate) struct Temporary(pub(crate) PathBuf);
+/// A temporary directory whose name starts like `path`, so that [`remove_unused`] recognizes it.
+pub(crate) fn temporary(path: &Path) -> io::Result<TempDir> {
+    let parent = path.parent().unwrap_or(path);
+    fs::create_dir_all(parent)?;
 
-impl Temporary {
-    /// Makes the folder `path`, with the number of this process after its name.
-    pub(crate) fn new(path: &Path) -> io::Result<Self> {
-        let folder = Self(path.with_added_extension(std::process::id().to_string()));
-        let _ = fs::remove_dir_all(&folder.0);
-        fs::create_dir_all(&folder.0)?;
-        Ok(folder)
-    }
-}
-
-impl Drop for Temporary {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
+    TempDir::with_prefix_in(path.file_name().unwrap_or_default(), parent)
 }
 
 #[cfg(test)]
@@ -109,27 +99,27 @@ mod tests {
     #[test]
     #[expect(clippy::disallowed_methods, reason = "the files are made to look old")]
     fn only_old_folders_with_a_fitting_name_are_removed() {
-        let all = Temporary::new(&std::env::temp_dir().join("splitbrain-caches")).unwrap();
+        let all = TempDir::new().unwrap();
         let long_ago = SystemTime::now() - 2 * KEPT_FOR;
         for name in ["v-kept", "v-old", "v-old-unmarked", "v-used", "other"] {
-            let folder = all.0.join(name);
+            let folder = all.path().join(name);
             fs::create_dir(&folder).unwrap();
             if name != "v-old-unmarked" {
                 File::create(folder.join(USED)).unwrap().set_modified(long_ago).unwrap();
             }
             File::open(folder).unwrap().set_modified(long_ago).unwrap();
         }
-        note_use(&all.0.join("v-used"));
-        remove_unused(&all.0.join("v-kept"), |name| name.starts_with("v-"));
-        let is_left = |name: &str| all.0.join(name).exists();
+        note_use(&all.path().join("v-used"));
+        remove_unused(&all.path().join("v-kept"), |name| name.starts_with("v-"));
+        let is_left = |name: &str| all.path().join(name).exists();
         assert!(is_left("v-kept") && is_left("v-used") && is_left("other"));
         assert!(!is_left("v-old") && !is_left("v-old-unmarked"));
     }
 
     #[test]
     fn a_wait_for_a_lock_can_be_stopped() {
-        let folder = Temporary::new(&std::env::temp_dir().join("splitbrain-lock")).unwrap();
-        let (file, stop) = (folder.0.join("lock"), AtomicBool::new(false));
+        let folder = TempDir::new().unwrap();
+        let (file, stop) = (folder.path().join("lock"), AtomicBool::new(false));
         let held = lock(&file, &stop).unwrap().unwrap();
         assert!(matches!(File::open(&file).unwrap().try_lock(), Err(TryLockError::WouldBlock)));
         assert!(lock(&file, &AtomicBool::new(true)).unwrap().is_none());

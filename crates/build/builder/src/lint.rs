@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::cache::Temporary;
+use crate::cache;
 use crate::library::Library;
 use crate::program::Program;
 use crate::workspace;
@@ -17,9 +17,9 @@ impl Program {
     /// When clippy has a warning, or this is no checkout.
     pub fn lint(&self, library: &Library) -> Result<()> {
         let checkout = workspace::checkout().context("linting requires a splitbrain checkout")?;
-        let folder = Temporary::new(&checkout.target.join("tmp").join(&self.label))?;
+        let folder = cache::temporary(&checkout.target.join("tmp").join(&self.label))?;
         let mut clippy = Command::new("clippy-driver");
-        self.prepare(&mut clippy, library, &folder.0)?;
+        self.prepare(&mut clippy, library, folder.path())?;
         clippy.env("CLIPPY_CONF_DIR", &checkout.root).args(["--emit=metadata", "-Dwarnings"]);
         let manifest: toml::Table =
             fs::read_to_string(checkout.root.join("Cargo.toml"))?.parse()?;

@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::cache::{self, Temporary};
+use crate::cache;
 use crate::catalog::Node;
 use crate::exercise;
 use crate::library::{Library, Progress, Speed};
@@ -244,8 +244,8 @@ impl Program {
             return Ok(Some(file)); // another process has compiled it in the meantime
         }
         clear(folder);
-        let work = Temporary::new(&folder.join("work")).with_context(unwritable)?;
-        let Some(made) = self.build(library, &work.0, stop)? else { return Ok(None) };
+        let work = cache::temporary(&folder.join("work")).with_context(unwritable)?;
+        let Some(made) = self.build(library, work.path(), stop)? else { return Ok(None) };
         let kept =
             File::open(&made).and_then(|it| it.sync_all()).and_then(|()| fs::rename(made, &file));
         kept.with_context(unwritable)?;

@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 use anyhow::{Context, Result, ensure};
 use splitbrain_sources::Part;
 
-use crate::cache::{self, Temporary};
+use crate::cache;
 
 /// A workspace that can be built.
 #[derive(Clone, Debug)]
@@ -46,10 +46,10 @@ pub fn program() -> Result<Workspace> {
     // Old caches go first, because they may be what fills the disk.
     cache::remove_unused(&root, |name| name.starts_with(|c: char| c.is_ascii_digit()));
     if !root.exists() {
-        let unpacked = Temporary::new(&root).and_then(|new| {
-            splitbrain_sources::write(Part::Program, &new.0)?;
+        let unpacked = cache::temporary(&root).and_then(|new| {
+            splitbrain_sources::write(Part::Program, new.path())?;
             // Another process may have been faster.
-            std::fs::rename(&new.0, &root)
+            std::fs::rename(new.path(), &root)
                 .or_else(|why| if root.exists() { Ok(()) } else { Err(why) })
         });
         unpacked.with_context(|| cache::unwritable(caches))?;
@@ -58,7 +58,7 @@ pub fn program() -> Result<Workspace> {
     // What one compiler has made, no other one can link.
     let target = root.join(format!("target-{}", cache::hash([&*ask_compiler(&root, &["-vV"])?])));
     cache::remove_unused(&target, |name| name.starts_with("target-"));
-    let is_writable = Temporary::new(&target.join("trial"));
+    let is_writable = cache::temporary(&target.join("trial"));
     is_writable.with_context(|| cache::unwritable(caches))?;
     cache::note_use(&target);
     Ok(Workspace { root, target, profile: RELEASE, is_checkout: false })

@@ -77,12 +77,8 @@ fn header(piece: &Piece, node: &str) -> Result<Value> {
     let film = if let subject @ Some(_) = linked::subject(node)? {
         splitbrain_runner::stage::film(&Program { subject, ..nodes::program(node) }, &order)?
     } else {
-        let name = format!("splitbrain-demo-{}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
-        fs::create_dir(&folder).context("failed to create a temporary directory")?;
-        let film = filmed_by_program(node, &order, &folder.join("film"));
-        let _ = fs::remove_dir_all(&folder);
-        film?
+        let directory = tempfile::tempdir().context("failed to create a temporary directory")?;
+        filmed_by_program(node, &order, &directory.path().join("film"))?
     };
     let (length, rest) = film.split_first_chunk().context("the recording is empty")?;
     let header =

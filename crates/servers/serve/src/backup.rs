@@ -11,11 +11,11 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
 
 use crate::data::{Data, pack, unpack};
 use crate::disk::{Folder, contents, frame};
@@ -207,19 +207,15 @@ fn named(what: &dyn std::fmt::Display, error: &io::Error) -> io::Error {
 
 /// A backup that is being written. It is removed unless it gets its name (rule 2).
 struct Fresh {
-    path: PathBuf,
-    file: File,
+    file: NamedTempFile,
     frames: u64,
 }
 
 impl Fresh {
     fn beside(path: &Path) -> io::Result<Self> {
-        let mut name = path.as_os_str().to_owned();
-        name.push(format!(".{}.new", std::process::id()));
-        let file = File::options().write(true).create_new(true).mode(0o600).open(&name)?;
-        let mut fresh = Self { path: name.into(), file, frames: 0 };
-        fresh.file.write_all(MAGIC)?;
-        Ok(fresh)
+        let mut file = NamedTempFile::with_suffix_in(".new", path.with_file_name("."))?;
+        file.write_all(MAGIC)?;
+        Ok(Self { file, frames: 0 })
     }
 
     fn write(&mut self, part: &Part) -> io::Result<()> {
@@ -229,18 +225,12 @@ impl Fresh {
 
     fn finish(mut self, contents: Contents, path: &Path) -> io::Result<()> {
         self.write(&Part::End(contents))?;
-        self.file.sync_all()?;
+        self.file.as_file().sync_all()?;
         if path.exists() {
             fs::rename(path, previous(path))?;
         }
-        fs::rename(&self.path, path)?;
+        self.file.persist(path)?;
         File::open(std::path::absolute(path)?.parent().unwrap_or(path))?.sync_all()
-    }
-}
-
-impl Drop for Fresh {
-    fn drop(&mut self) {
-        _ = fs::remove_file(&self.path); // an error: it has got its name
     }
 }
 

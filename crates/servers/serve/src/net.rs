@@ -343,23 +343,23 @@ impl Net {
 #[cfg(test)]
 mod tests {
     use std::net::Ipv4Addr;
-    use std::path::{Path, PathBuf};
+
+    use tempfile::TempDir;
 
     use super::*;
     use crate::security::{Credentials, Role, add_user, make_certificates};
 
     /// A new cluster of three servers, with its own authority.
-    fn cluster(name: &str) -> PathBuf {
-        let folder = std::env::temp_dir().join(format!("splitbrain-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
+    fn cluster(name: &str) -> TempDir {
+        let folder = TempDir::with_prefix(name).unwrap();
         let servers = NodeId::all(3).map(|node| (node, "127.0.0.1:1".parse().unwrap()));
-        make_certificates(&folder, &servers.collect::<Vec<_>>(), &[]).unwrap();
-        add_user(&folder, "default", Role::Admin, None).unwrap();
+        make_certificates(folder.path(), &servers.collect::<Vec<_>>(), &[]).unwrap();
+        add_user(folder.path(), "default", Role::Admin, None).unwrap();
         folder
     }
 
-    fn tls(folder: &Path, node: u16) -> Tls {
-        Credentials::read(folder, NodeId(node)).unwrap().tls().clone()
+    fn tls(folder: &TempDir, node: u16) -> Tls {
+        Credentials::read(folder.path(), NodeId(node)).unwrap().tls().clone()
     }
 
     /// n1 and n2 with these greetings. Both find the other by the name of this machine.
@@ -445,11 +445,8 @@ mod tests {
         for why in connect([tls(&here, 0), tls(&elsewhere, 1)]).unwrap_err() {
             assert!(why.contains("UnknownIssuer") || why.contains("UnknownCA"), "{why}");
         }
-        std::fs::rename(here.join("n3.pem"), here.join("n1.pem")).unwrap();
-        let why = Credentials::read(&here, NodeId(0)).unwrap_err().to_string();
+        std::fs::rename(here.path().join("n3.pem"), here.path().join("n1.pem")).unwrap();
+        let why = Credentials::read(here.path(), NodeId(0)).unwrap_err().to_string();
         assert!(why.ends_with("this certificate does not belong to n1"), "{why}");
-        for folder in [here, elsewhere] {
-            std::fs::remove_dir_all(folder).unwrap();
-        }
     }
 }

@@ -18,12 +18,12 @@ mod users;
 
 use std::fs;
 use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use splitbrain_core::NodeId;
+use tempfile::NamedTempFile;
 
 pub use certificates::make_certificates;
 pub(crate) use certificates::{Tls, client_of, encrypted, is_of};
@@ -100,14 +100,11 @@ fn in_file(file: &Path, error: impl std::fmt::Display) -> io::Error {
 
 /// Writes a file that only its owner can read. Nobody sees a part of it.
 fn write_secret(file: &Path, text: &str) -> io::Result<()> {
-    let new = file.with_extension("new");
-    _ = fs::remove_file(&new); // left by an attempt that has failed
     let written = || -> io::Result<()> {
-        let mut secret =
-            fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&new)?;
+        let mut secret = NamedTempFile::new_in(file.with_file_name("."))?;
         secret.write_all(text.as_bytes())?;
-        secret.sync_all()?;
-        fs::rename(&new, file)
+        secret.as_file().sync_all()?;
+        Ok(secret.into_temp_path().persist(file)?)
     };
     written().map_err(|error| in_file(file, error))
 }

@@ -224,7 +224,8 @@ fn body(answer: &str) -> &str {
 
 #[test]
 fn data_is_what_the_docs_say() {
-    let runs = std::env::temp_dir().join(format!("splitbrain-data-{}", std::process::id()));
+    let temporary = tempfile::tempdir().unwrap();
+    let runs = temporary.path().to_owned();
     let folder = runs.join("0007-primary-backup");
     std::fs::create_dir_all(&folder).expect("a folder can be made");
     let file = Path::new(EXAMPLES).join("split-brain.sbt");
@@ -270,5 +271,4 @@ fn data_is_what_the_docs_say() {
     assert!(data("findings/LIN-LOST-WRITE")["page"].as_str().is_some_and(|it| it.len() > 100));
     let page = get(port, "/runs/0007-primary-backup/text");
     assert!(page.starts_with("HTTP/1.1 200") && page.contains("LIN-LOST-WRITE"), "{page}");
-    std::fs::remove_dir_all(&runs).expect("the folder was made");
 }

@@ -196,10 +196,10 @@ mod tests {
 
     #[test]
     fn a_program_is_started_through_the_link_that_was_typed() {
-        let link = std::env::temp_dir().join(format!("splitbrain-link-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let link = temporary.path().join("link");
         std::os::unix::fs::symlink("/bin/sh", &link).unwrap();
         let found = Program::find(&link, &[]);
-        std::fs::remove_file(&link).unwrap();
         assert_eq!(found.unwrap().path, link);
     }
 

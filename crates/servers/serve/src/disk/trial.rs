@@ -131,8 +131,8 @@ mod tests {
 
     #[test]
     fn a_power_cut_takes_only_what_was_not_synced() {
-        let folder = std::env::temp_dir().join("splitbrain-power-cut-of-the-unit-test");
-        _ = fs::remove_dir_all(&folder);
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path().join("n1");
         let open = || {
             let mut frames = 0;
             let files = Folder::open(&folder)?.on_trial()?;
@@ -158,6 +158,5 @@ mod tests {
         assert!(open().unwrap_err().to_string().contains(ON_REQUEST));
         set_broken(&folder, false).unwrap();
         assert_eq!(open().unwrap().1, 50);
-        fs::remove_dir_all(&folder).unwrap();
     }
 }

@@ -193,10 +193,11 @@ impl Player {
 
 #[cfg(test)]
 mod tests {
-    use std::path::{Path, PathBuf};
+    use std::path::Path;
 
     use splitbrain_algorithms::raft::{Configuration, Entry, Index, Payload, Snapshot, Term};
     use splitbrain_core::RequestId;
+    use tempfile::TempDir;
 
     use super::super::Recorder;
     use super::*;
@@ -252,28 +253,21 @@ mod tests {
     }
 
     /// A folder for recordings that is gone after the test.
-    struct Folder(PathBuf);
+    struct Folder(TempDir);
 
     impl Folder {
         fn new(name: &str) -> Self {
-            let name = format!("splitbrain-recording-{}-{name}", std::process::id());
-            Self(std::env::temp_dir().join(name))
+            Self(TempDir::with_prefix(name).unwrap())
         }
 
         fn recording(&self) -> Vec<u8> {
-            std::fs::read(self.0.join("n1-1.recording")).unwrap()
-        }
-    }
-
-    impl Drop for Folder {
-        fn drop(&mut self) {
-            _ = std::fs::remove_dir_all(&self.0);
+            std::fs::read(self.0.path().join("n1-1.recording")).unwrap()
         }
     }
 
     /// A server that leads, and has executed some writes.
     fn busy(folder: &Folder) -> Server {
-        let mut server = Server::start(&folder.0, Disk::default()).unwrap();
+        let mut server = Server::start(folder.0.path(), Disk::default()).unwrap();
         while !server.store.state().is_leader {
             server.give(Input::Timer(Timer::Election));
             server.give(Input::Timer(Timer::Work));
@@ -329,7 +323,7 @@ mod tests {
         disk.append(Record::Base(Snapshot::initial(Configuration::of([NodeId(0)])), Vec::new()));
         let entry = Entry { term: Term(1), payload: Payload::Noop };
         disk.append(Record::Entry(Index(5), entry));
-        let said = Server::start(&folder.0, disk).err().unwrap();
+        let said = Server::start(folder.0.path(), disk).err().unwrap();
         let replayed = replay(&folder.recording()).unwrap();
         let [finding] = replayed.findings.try_into().unwrap();
         assert_eq!(finding.id, "NODE-PANIC");

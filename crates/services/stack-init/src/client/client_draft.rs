@@ -220,12 +220,12 @@ mod tests {
 
     #[test]
     fn credentials_are_only_saved_where_git_ignores_them() {
-        let root = std::env::temp_dir().join(format!("splitbrain-tracked-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let git = |line: &str| {
             let status = Command::new("git").current_dir(&root).args(line.split(' ')).status();
             assert!(status.unwrap().success(), "{line}");
         };
-        fs::create_dir_all(&root).unwrap();
         fs::write(root.join(".env.v"), "").unwrap();
         fs::write(root.join(".gitignore"), ".env.v\n!.env.*\n").unwrap();
         git("init -q");
@@ -241,6 +241,5 @@ mod tests {
         git("rm -q --cached .env.v");
         save().unwrap();
         git("check-ignore -q .env.v");
-        fs::remove_dir_all(root).unwrap();
     }
 }

@@ -123,12 +123,12 @@ mod tests {
 
     #[test]
     fn versions_are_compared_as_numbers() {
-        let root = std::env::temp_dir().join(format!("splitbrain-versions-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         for name in ["pg-14", "pg-9.6", "pg-17", "other-18"] {
             std::fs::create_dir_all(root.join(name)).unwrap();
         }
         let found = versioned_directories(&[format!("{}/pg-", root.display())]);
-        std::fs::remove_dir_all(&root).unwrap();
         assert_eq!(found, ["pg-17/bin", "pg-14/bin", "pg-9.6/bin"].map(|it| root.join(it)));
     }
 }

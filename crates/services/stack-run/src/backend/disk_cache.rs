@@ -169,7 +169,8 @@ mod tests {
 
     #[test]
     fn the_cache_stays_within_its_size_limit() {
-        let root = std::env::temp_dir().join(format!("splitbrain-cache-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let cache = DiskCache { directory: root.join("cache"), entries_max: 9, bytes_max: 100 };
         let store = |key: u64, bytes: usize| {
             let source = root.join(key.to_string());
@@ -184,6 +185,5 @@ mod tests {
         store(2, 40).unwrap();
         store(3, 51).unwrap_err();
         assert_eq!([0, 1, 2, 3].map(|key| cache.contains(key)), [true, false, true, false]);
-        fs::remove_dir_all(root).unwrap();
     }
 }

@@ -2,12 +2,13 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::HostId;
+use tempfile::{NamedTempFile, TempDir};
 
 /// A temporary directory that is removed with this value.
 pub struct Disks {
@@ -16,6 +17,7 @@ pub struct Disks {
     pub(crate) age: u64,
     /// Whether the setup has finished, including its warm-up.
     pub is_complete: bool,
+    _temporary: TempDir,
     _lock: File,
 }
 
@@ -38,23 +40,20 @@ fn remove_stale() {
 
 impl Disks {
     pub fn new() -> io::Result<Self> {
-        static MADE: AtomicU32 = AtomicU32::new(0);
         // Under root, PostgreSQL runs as another user, who needs to traverse the directory.
         let mode = if nix::unistd::geteuid().is_root() { 0o711 } else { 0o700 };
         remove_stale();
-        loop {
-            let number = MADE.fetch_add(1, Ordering::Relaxed);
-            let directory =
-                std::env::temp_dir().join(format!("{NAME}{}-{number}", std::process::id()));
-            match fs::DirBuilder::new().mode(mode).create(&directory) {
-                Err(why) if why.kind() == io::ErrorKind::AlreadyExists => continue,
-                made => made?,
-            }
-            let lock = File::create_new(directory.join("new"))?;
-            lock.lock()?;
-            fs::rename(directory.join("new"), directory.join(LOCK))?;
-            return Ok(Self { directory, age: 0, is_complete: false, _lock: lock });
-        }
+
+        let permissions = fs::Permissions::from_mode(mode);
+        let temporary = tempfile::Builder::new().prefix(NAME).permissions(permissions).tempdir()?;
+        let directory = temporary.path().to_owned();
+
+        // The lock gets its name only when it is held, or another test would find it stale.
+        let lock = NamedTempFile::new_in(&directory)?;
+        lock.as_file().lock()?;
+        let lock = lock.persist(directory.join(LOCK))?;
+
+        Ok(Self { directory, age: 0, is_complete: false, _temporary: temporary, _lock: lock })
     }
 
     pub fn saved(&self, host: HostId) -> PathBuf {
@@ -117,11 +116,5 @@ impl Disks {
 
     fn latest(&self, host: HostId) -> Option<PathBuf> {
         [self.saved(host), self.initialized(host)].into_iter().find(|it| it.is_dir())
-    }
-}
-
-impl Drop for Disks {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.directory);
     }
 }

@@ -218,16 +218,15 @@ mod tests {
 
     use splitbrain_core::Finding;
     use splitbrain_sim::Metrics;
+    use tempfile::TempDir;
 
     use super::super::result_file::{Content, list, write};
     use super::super::units::{Share, units};
     use super::*;
 
-    /// A new folder for a test.
-    fn folder(name: &str) -> PathBuf {
-        let folder = std::env::temp_dir().join(format!("splitbrain-{name}-{}", std::process::id()));
-        let _ = fs::remove_dir_all(&folder);
-        fs::create_dir_all(&folder).unwrap();
+    fn folder(parent: &TempDir, name: &str) -> PathBuf {
+        let folder = parent.path().join(name);
+        fs::create_dir(&folder).unwrap();
         folder
     }
 
@@ -267,7 +266,9 @@ mod tests {
 
     #[test]
     fn order_repetition_and_overlaps_do_not_matter() {
-        let [whole, one, other, small] = ["whole", "one", "other", "small"].map(folder);
+        let parent = TempDir::new().unwrap();
+        let [whole, one, other, small] =
+            ["whole", "one", "other", "small"].map(|name| folder(&parent, name));
         run(&whole, &(3..5_000), "1/1", 0);
         let verdict = merged(&[&whole]).to_json();
         assert!(verdict.contains("\"worlds\": 4997") && verdict.contains("\"3..5000\""));
@@ -284,14 +285,13 @@ mod tests {
         ] {
             assert_eq!(merged(folders).to_json(), verdict);
         }
-        for folder in [whole, one, other, small] {
-            fs::remove_dir_all(folder).unwrap();
-        }
     }
 
     #[test]
     fn two_results_for_the_same_seeds_are_a_finding() {
-        let [right, wrong, small] = ["right", "wrong", "small-wrong"].map(folder);
+        let parent = TempDir::new().unwrap();
+        let [right, wrong, small] =
+            ["right", "wrong", "small-wrong"].map(|name| folder(&parent, name));
         run(&right, &(0..1_024), "1/1", 0);
         run(&wrong, &(0..300), "1/1", 1);
         let different = |folders: &[&Path]| {
@@ -309,14 +309,12 @@ mod tests {
         run(&small, &(384..512), "1/1", 1);
         let (seeds, _) = different(&[&small, &right]);
         assert_eq!(seeds, ["256..512"]);
-        for folder in [right, wrong, small] {
-            fs::remove_dir_all(folder).unwrap();
-        }
     }
 
     #[test]
     fn damaged_and_foreign_files_are_named() {
-        let folder = folder("damaged");
+        let parent = TempDir::new().unwrap();
+        let folder = folder(&parent, "damaged");
         run(&folder, &(0..256), "1/1", 0);
         let file = list(&folder).unwrap().remove(0).path;
         let text = fs::read_to_string(&file).unwrap();
@@ -349,6 +347,5 @@ mod tests {
         write(&file, &content.to_text(Duration::ZERO).unwrap()).unwrap();
         let why = Union::of(list(&folder).unwrap(), None).err().unwrap().to_string();
         assert!(why.contains("for the node"), "{why}");
-        fs::remove_dir_all(folder).unwrap();
     }
 }

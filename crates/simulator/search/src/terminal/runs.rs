@@ -291,8 +291,8 @@ mod tests {
 
     #[test]
     fn runs_are_numbered_found_and_taken_back() {
-        let runs = std::env::temp_dir().join("splitbrain-runs-of-the-unit-test");
-        let _ = fs::remove_dir_all(&runs);
+        let temporary = tempfile::tempdir().unwrap();
+        let runs = temporary.path().join("runs");
         let first = new_folder(&runs, "a/b").expect("a folder can be made");
         let second = new_folder(&runs, "abd").expect("a folder can be made");
         assert_eq!(first, runs.join("0001-a-b"));
@@ -311,6 +311,5 @@ mod tests {
         discard(&runs, &first);
         assert_eq!(found("latest"), None);
         assert!(!runs.join(LATEST).is_symlink());
-        fs::remove_dir_all(&runs).expect("the folder was made");
     }
 }

@@ -4,7 +4,6 @@
 #![expect(clippy::print_stderr, reason = "the test says what it has seen")]
 
 use std::net::TcpListener;
-use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
 use std::thread;
@@ -13,6 +12,7 @@ use std::time::Instant;
 use serde_json::json;
 use splitbrain_core::workload::{Draw, Progress, Workload};
 use splitbrain_core::{Key, Time, ms};
+use tempfile::TempDir;
 
 use super::{Call, gateway, request, result, verdict};
 use splitbrain_systems::watch::{Request, Response, Watch};
@@ -20,7 +20,7 @@ use splitbrain_systems::watch::{Request, Response, Watch};
 struct Cluster {
     members: Mutex<Vec<Child>>,
     ports: Vec<u16>,
-    folder: PathBuf,
+    _directory: TempDir,
     begun: Instant,
     calls: Mutex<Vec<Call>>,
     progress: Mutex<Progress>,
@@ -130,8 +130,7 @@ impl Cluster {
         let free = [0; 6].map(|_| TcpListener::bind("127.0.0.1:0").unwrap());
         let ports = free.map(|it| it.local_addr().unwrap().port()).to_vec();
         let url = |at: usize| format!("http://127.0.0.1:{}", ports[at]);
-        let folder = std::env::temp_dir().join(format!("splitbrain-etcd-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
+        let directory = TempDir::new().unwrap();
         let all = [0, 1, 2].map(|at| format!("m{at}={}", url(at + 3))).join(",");
         let member = |at| {
             let (clients, peers) = (url(at), url(at + 3));
@@ -140,7 +139,7 @@ impl Cluster {
                 .args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients])
                 .args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers])
                 .args(["--heartbeat-interval=50", "--election-timeout=400"])
-                .current_dir(&folder)
+                .current_dir(&directory)
                 .stdout(Stdio::null())
                 .stderr(Stdio::null())
                 .spawn()
@@ -148,7 +147,7 @@ impl Cluster {
         };
         let members = Mutex::new((0..3).map(member).collect());
         let (calls, progress) = Default::default();
-        Self { members, ports, folder, begun: Instant::now(), calls, progress }
+        Self { members, ports, _directory: directory, begun: Instant::now(), calls, progress }
     }
 
     fn leader(&self) -> u16 {
@@ -191,6 +190,5 @@ impl Drop for Cluster {
             _ = member.kill();
             _ = member.wait();
         }
-        _ = std::fs::remove_dir_all(&self.folder);
     }
 }

@@ -18,21 +18,20 @@ fn every_finding_leads_to_its_section() {
 
 /// The files of a run of this program, each with its page.
 fn code(program: &str) -> Vec<(String, String)> {
-    let name = format!("splitbrain-code-{}-{}", std::process::id(), program.len());
-    let file = std::env::temp_dir().join(&name);
+    let directory = tempfile::tempdir().expect("a directory can be made");
+    let name = "run";
+    let file = directory.path().join(name);
     let about = About { program: Some(program.into()), ..About::default() };
     let out = std::fs::File::create(&file).expect("a file can be made");
     trace_file::write(&about, &splitbrain_core::Trace::default(), out).expect("it is written");
-    let port = serving(Site { file: Some(file.clone()), ..Site::new("none".into()) }, PATIENCE);
+    let port = serving(Site { file: Some(file), ..Site::new("none".into()) }, PATIENCE);
     let list = get(port, &format!("/api/v1/runs/{name}/code"));
     let list: serde_json::Map<_, _> = serde_json::from_str(body(&list)).expect("it is a map");
     for wrong in ["999", "abd.rs", "../../Cargo.toml", ""] {
         assert!(get(port, &format!("/runs/{name}/code/{wrong}")).starts_with("HTTP/1.1 404"));
     }
     let page = |(name, page): (String, Value)| (name, get(port, page.as_str().expect("a text")));
-    let all = list.into_iter().map(page).collect();
-    std::fs::remove_file(file).expect("it was made");
-    all
+    list.into_iter().map(page).collect()
 }
 
 #[test]

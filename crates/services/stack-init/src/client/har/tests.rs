@@ -108,9 +108,9 @@ fn errors_name_the_cause_but_no_values() {
 
 #[test]
 fn a_file_above_the_limit_is_rejected() {
-    let file = std::env::temp_dir().join(format!("splitbrain-{}.har", std::process::id()));
+    let temporary = tempfile::tempdir().unwrap();
+    let file = temporary.path().join("large.har");
     File::create(&file).unwrap().set_len(BYTES_MAX + 1).unwrap();
     let result = read(&file);
-    std::fs::remove_file(file).unwrap();
     assert!(format!("{:#}", result.unwrap_err()).contains("limit of 128 MiB"));
 }

@@ -306,7 +306,8 @@ mod tests {
 
     #[test]
     fn versions_come_from_installed_packages_and_lock_files() {
-        let directory = std::env::temp_dir().join(format!("splitbrain-versions-{}", process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let directory = temporary.path().to_owned();
         for (name, text) in [
             ("src/app.js", "import {\n  Queue,\n} from '@acme/queue/lite';"),
             (
@@ -330,7 +331,6 @@ mod tests {
         versions.add_node(&Environment { directory: directory.clone(), path, python_path }, names);
         versions.add_cargo(&directory);
         versions.add_go(&directory);
-        fs::remove_dir_all(directory).unwrap();
         assert_eq!(
             Vec::from_iter(versions.libraries),
             ["@acme/queue 1.0", "a.b/pgx v5.1", "sqlx 0.8.6"]
