@@ -181,7 +181,7 @@ impl Reader {
         let [out, err] = ["out", "err"].map(|name| self.scratch.path().join(name));
         program.current_dir(&self.current).env("NO_COLOR", "1");
         // No example may open a browser.
-        program.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY");
+        program.env("BROWSER", "true");
         program.stdin(Stdio::null()).stdout(File::create(&out)?).stderr(File::create(&err)?);
         let mut child = program.spawn().context("start the program")?;
         let start = Instant::now();

@@ -33,8 +33,7 @@ impl Site {
         keep_split_brain(&folder.path().join(runs::RUNS).join("0001-primary-backup"));
         let mut command = Command::new(PROGRAM);
         command.args(["view", "--port", "0"]).current_dir(&folder).stdout(Stdio::piped());
-        let mut program =
-            command.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY").spawn().unwrap();
+        let mut program = command.env("BROWSER", "true").spawn().unwrap();
         let mut line = String::new();
         BufReader::new(program.stdout.take().unwrap()).read_line(&mut line).unwrap();
         let address = line.split("http://").nth(1).unwrap().split('/').next().unwrap().into();

@@ -4,7 +4,6 @@ use std::fmt::Write as _;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
@@ -70,7 +69,11 @@ fn announce(site: Site, first: &str, port: u16, lab: Lab) -> Result<u8> {
     write_out(&format!(
         "Guide, manual and this directory's runs: {page}\nPress Ctrl-C to stop.\n"
     ))?;
-    open(&page);
+
+    // A text browser runs in the foreground, and waits for the server.
+    #[expect(clippy::disallowed_methods, reason = "the thread only starts the browser")]
+    std::thread::spawn(move || webbrowser::open(&page));
+
     serve(&listener, &Site { lab, ..site })?;
     Ok(0)
 }
@@ -95,7 +98,7 @@ pub fn beside(run: &Path, lab: Lab) -> Result<OpenPage> {
     Ok(Box::new(move |run| {
         let name = run.file_name().unwrap_or_default().to_string_lossy();
         let page = format!("{address}{name}");
-        let is_open = open(&page);
+        let is_open = webbrowser::open(&page).is_ok();
         (page, is_open)
     }))
 }
@@ -111,21 +114,6 @@ fn listen(port: u16, page: &str) -> Result<(TcpListener, String)> {
     let listener = on(port).or_else(|_| on(0)).context("failed to find a free port")?;
     let page = format!("http://{}/{page}", listener.local_addr()?);
     Ok((listener, page))
-}
-
-/// Opens a page in the browser, if this machine has a display. Returns whether it did.
-fn open(page: &str) -> bool {
-    let set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    let program = if cfg!(target_os = "macos") {
-        "open"
-    } else if set("DISPLAY") || set("WAYLAND_DISPLAY") {
-        "xdg-open"
-    } else {
-        return false;
-    };
-    let mut command = Command::new(program);
-    command.arg(page).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    command.spawn().is_ok()
 }
 
 /// The runs that the server shows, and the page that the user wants first.

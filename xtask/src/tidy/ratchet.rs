@@ -125,9 +125,9 @@ pub(super) const CIRCLES: &[(&str, &str, &str)] = &[(
 pub(super) const TWICE: &[(&str, &str)] = &[
     ("embedded-io", "postcard names two versions, and compiles neither without their features"),
     ("windows-sys", "ring names an older one, for a system on which splitbrain does not run"),
+    ("windows-link", "two versions are named for a system on which splitbrain does not run"),
     ("base64", "async-nats needs an older one; only `splitbrain campaign --queue` compiles it"),
     ("getrandom", "async-nats needs a newer one than ring"),
-    ("synstructure", "async-nats reads addresses with crates that name both"),
     ("syn", "the macros of landlock and loona-hpack need version 2"),
     ("thiserror", "loona-hpack needs version 1; the lighter HPACK crates panic on bad input"),
     ("thiserror-impl", "it has the macros of thiserror"),

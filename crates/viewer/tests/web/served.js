@@ -25,7 +25,7 @@ export async function served(runs = RUNS, words = ['view', '--port', '0'], optio
     mkdirSync(join(folder, '.splitbrain/runs', name), { recursive: true });
     copyFileSync(file, join(folder, '.splitbrain/runs', name, 'trace.sbt'));
   }
-  const environment = { ...process.env, DISPLAY: '', WAYLAND_DISPLAY: '', ...env };
+  const environment = { ...process.env, BROWSER: 'true', ...env };
   const child = spawn(program, words,
     { cwd: folder, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
   process.on('exit', () => child.kill());
