@@ -27,6 +27,7 @@ In a clone, `cargo splitbrain COMMAND` runs the program without installing it. `
 
 | environment variable | effect |
 |---|---|
+| `BROWSER` | the command that opens the viewer |
 | `NO_COLOR` | no colors |
 | `TERM=dumb` | no colors, no progress line |
 
