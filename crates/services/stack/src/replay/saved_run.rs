@@ -37,7 +37,7 @@ impl SavedRun {
             #[serde(default)]
             needs: Needs,
         }
-        let (name, text) = (file.display(), text.trim_start_matches('\u{feff}'));
+        let name = file.display();
         let recipe = migrate::read(text).with_context(|| name.to_string())?;
         check_fault_times(file, &recipe.faults)?;
         let Extras { needs } = serde_json::from_str(text).with_context(|| name.to_string())?;
