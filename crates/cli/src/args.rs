@@ -320,7 +320,7 @@ mod tests {
     fn maelstroms_names_for_options_mean_the_same() {
         let read = |line: &str| format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap());
         for (command, old, new) in [
-            ("chaos", "--faults kill,cut", "--faults crash,partition"),
+            ("chaos", "--time-limit 5", "--for 5s"),
             (
                 "test --bin x",
                 "--nemesis kill --nemesis-targets all",

@@ -128,7 +128,7 @@ impl Chaos {
             fault.at = Time::ZERO + fault.at.since(Time::ZERO) * stretch;
             fault.lasts *= stretch;
         }
-        plan.extend_from_slice(&self.any.inject);
+        plan.extend_from_slice(&subject.injected);
         plan.sort_by_key(|fault| fault.at);
         (time_limit, plan)
     }
@@ -147,7 +147,7 @@ impl Chaos {
             return format!("{run}, operator actions");
         }
         if !self.any.inject.is_empty() {
-            return format!("{run}, {}", plural(self.any.inject.len() as u64, "scheduled fault"));
+            return format!("{run}, {}", plural(subject.injected.len() as u64, "scheduled fault"));
         }
         let names: Vec<&str> = subject.kinds.iter().map(|kind| kind.name()).collect();
         let names = if names.is_empty() { "none".into() } else { names.join(", ") };

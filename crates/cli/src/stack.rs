@@ -128,7 +128,7 @@ fn run_campaign(asked: &Campaign) -> Result<u8> {
     let request = Request {
         file: asked.file.clone(),
         seeds: asked.runs.as_ref().unwrap_or(&asked.seeds).clone(),
-        kinds: fault_kinds(&asked.faults)?,
+        kinds: fault_kinds(&asked.faults, false)?,
         short_runs: asked.short_runs,
         shrink: asked.shrink,
         threads: asked.threads.map_or_else(splitbrain_runner::cores, usize::from),
@@ -171,7 +171,7 @@ fn options(asked: &Stack) -> Result<Options> {
             let seeds =
                 runs.as_ref().or(seeds.as_ref()).cloned().or(seed.map(|seed| seed..seed + 1));
             let seeds = seeds.or((time.is_none() && !searches).then_some(INJECT_SEEDS));
-            let usual = usual(common, sim_budget(seeds, *time))?;
+            let usual = usual(common, sim_budget(seeds, *time), false)?;
             // Seed 0 is the fault-free run, so it cannot be expected to inject anything.
             let is_calm = *calm || seed == Some(0) && usual.kinds.is_none();
             Options {
@@ -199,11 +199,10 @@ fn options(asked: &Stack) -> Result<Options> {
             let time = seeds.is_none().then_some(*time_limit);
             let seeds = seeds.unwrap_or(*seed..u64::MAX);
             Options {
-                is_real: true,
                 restarts: rolling_restart.unwrap_or(0),
                 stretch: *stretch,
                 recovery: *recovery,
-                ..usual(common, Budget { seeds, time, is_default: false })?
+                ..usual(common, Budget { seeds, time, is_default: false }, true)?
             }
         }
     })
@@ -215,15 +214,15 @@ fn sim_budget(seeds: Option<Range<u64>>, time: Option<Duration>) -> Budget {
     Budget { seeds, time, is_default }
 }
 
-fn usual(common: &Common, budget: Budget) -> Result<Options> {
+fn usual(common: &Common, budget: Budget, is_real: bool) -> Result<Options> {
     let Common { file, faults, inject, json, junit, progress, keep_going, short_runs, .. } = common;
     Ok(Options {
         observes: false,
         file: file.clone(),
-        is_real: false,
+        is_real,
         budget,
-        kinds: fault_kinds(faults)?,
-        injected: inject.iter().map(|it| parse_injection(it)).collect::<Result<_>>()?,
+        kinds: fault_kinds(faults, is_real)?,
+        injected: inject.iter().map(|it| parse_injection(it, is_real)).collect::<Result<_>>()?,
         restarts: 0,
         stretch: 1,
         recovery: None,
@@ -243,8 +242,9 @@ fn usual(common: &Common, budget: Budget) -> Result<Options> {
 }
 
 /// Parses `--faults`. Returns `None` if the option was not given.
-fn fault_kinds(names: &[String]) -> Result<Option<Vec<FaultKind>>> {
-    let kinds = names.iter().map(|name| name.trim()).filter(|name| *name != "none").map(str::parse);
+fn fault_kinds(names: &[String], is_real: bool) -> Result<Option<Vec<FaultKind>>> {
+    let engine = FaultKind::engine(is_real);
+    let kinds = names.iter().filter_map(|name| engine.parse_or_none(name).transpose());
     let kinds = kinds.collect::<Result<_, String>>().map_err(|why| anyhow!("--faults: {why}"))?;
     Ok(Some(kinds).filter(|_| !names.is_empty()))
 }
@@ -272,7 +272,7 @@ mod tests {
         ] {
             assert_eq!(
                 parse(&line).unwrap().injected,
-                [a, b].map(|it| parse_injection(it).unwrap())
+                [a, b].map(|it| parse_injection(it, false).unwrap())
             );
         }
     }

@@ -36,7 +36,7 @@ pub(crate) fn test(options: &Test) -> Result<u8> {
             options.nodes.join(",")
         );
     }
-    let has_victims = options.nemesis.iter().any(|kind| *kind != FaultKind::Partition);
+    let has_victims = options.fault_kinds().iter().any(|kind| *kind != FaultKind::Partition);
     if !options.nemesis_targets.is_empty() && !has_victims {
         bail!("--fault-targets only applies to kill and pause; add one of them to --faults");
     }
@@ -96,7 +96,7 @@ fn in_real_time<W: Judge>(options: &Test) -> Result<(u8, TestRun<W>)> {
     };
     let mut own = options.account();
     let counts = [run.history.operations.len() as u64, host.planned_requests()];
-    processes::account_rate(&mut own, counts, !options.nemesis.is_empty());
+    processes::account_rate(&mut own, counts, !options.fault_kinds().is_empty());
     if !run.interrupted && options.exercise.is_none() {
         own.settle(&mut run.verdict);
         run.account.add(&own);
@@ -288,7 +288,7 @@ impl Test {
             latency_mean: self.latency,
             latency_distribution: self.latency_dist,
             topology: self.topology,
-            nemesis: self.nemesis.clone(),
+            nemesis: self.fault_kinds(),
             nemesis_interval: self.nemesis_interval,
             fault_targets: self.nemesis_targets.clone(),
             // An exercise chooses the faults itself, and a solution may be out of their reach.
@@ -323,7 +323,7 @@ impl Test {
     /// A hint for a program that has passed, if the faults could be harder.
     fn untried(&self, effects: &[Effect]) -> String {
         let is_mild = |it: &Effect| it.kind == "kill" && it.at_once < usize::from(self.nodes());
-        let hint = if self.nemesis.is_empty() {
+        let hint = if self.fault_kinds().is_empty() {
             "this test had no faults: try --faults partition,kill"
         } else if self.exercise.is_none() && effects.iter().any(is_mild) {
             "no kill hit all nodes at once: try --fault-targets all"

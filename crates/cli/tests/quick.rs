@@ -1,6 +1,7 @@
 //! The tests of this package that `cargo test` runs, as one program.
 
 mod bad_input;
+mod fault_names;
 mod histories;
 mod layouts;
 mod outputs;

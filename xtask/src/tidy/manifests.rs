@@ -256,9 +256,9 @@ const LIGHT_DEPENDENCIES: [&str; 3] = ["litemap", "serde", "serde_json"];
 /// build, so measure a new one with `cargo xtask budget`.
 const OWN_DEPENDENCIES: [(&str, &[&str]); 5] = [
     ("bitcoin", &["hex", "sha2"]),
-    ("core", &["humantime"]),
+    ("core", &["humantime", "strsim"]),
     ("report", &["crc32fast"]),
-    ("term", &["console", "libc", "signal-hook", "strsim", "textwrap", "unicode-width"]),
+    ("term", &["console", "libc", "signal-hook", "textwrap", "unicode-width"]),
     ("splitbrain", &["log", "tokio", "tracing-core"]),
 ];
 /// The package that their tests may use, too.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::fault_names::{Engine, FaultName};
 use crate::{Lie, NodeId, Ratio, Time};
 
 /// A fault, together with its start time and duration.
@@ -97,7 +98,7 @@ pub enum Fault {
 
 /// A category of [`Fault`], used to select which faults a test injects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(rename_all = "snake_case", try_from = "String")]
 pub enum FaultKind {
     /// [`Fault::Partition`]
     Partition,
@@ -145,19 +146,40 @@ impl FaultKind {
         Self::Lie,
     ];
 
+    /// The simulator, which can inject every kind.
+    pub const SIMULATOR: Engine<Self> = Engine {
+        title: "simulated nodes",
+        kinds: &Self::EVERY,
+        name_of: Self::fault_name,
+        elsewhere: None,
+    };
+
     /// Returns the name used on the command line and in files.
     pub const fn name(self) -> &'static str {
+        self.fault_name().as_str()
+    }
+
+    /// Returns the kind's entry in the vocabulary that all engines share.
+    pub const fn fault_name(self) -> FaultName {
         match self {
-            Self::Partition => "partition",
-            Self::Link => "link",
-            Self::Crash => "crash",
-            Self::Pause => "pause",
-            Self::Slow => "slow",
-            Self::Disk => "disk",
-            Self::Clock => "clock",
-            Self::Churn => "churn",
-            Self::Lie => "lie",
+            Self::Partition => FaultName::Partition,
+            Self::Link => FaultName::Link,
+            Self::Crash => FaultName::Crash,
+            Self::Pause => FaultName::Pause,
+            Self::Slow => FaultName::Slow,
+            Self::Disk => FaultName::Disk,
+            Self::Clock => FaultName::Clock,
+            Self::Churn => FaultName::Churn,
+            Self::Lie => FaultName::Lie,
         }
+    }
+}
+
+impl TryFrom<String> for FaultKind {
+    type Error = String;
+
+    fn try_from(name: String) -> Result<Self, String> {
+        Self::SIMULATOR.parse(&name)
     }
 }
 

@@ -4,6 +4,7 @@
 //!             move that is impossible at its moment does nothing, so that the same moves can be
 //!             tried on a node with a planted bug.
 
+use crate::fault_names::FaultName;
 use crate::{Lie, NodeId, Time};
 
 /// One action on the stage.
@@ -59,6 +60,7 @@ impl Move {
         };
         let group = |names: &str| names.split_whitespace().map(node).collect::<Result<_, _>>();
         let (verb, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
+        let verb = FaultName::find(verb).map_or(verb, |fault| fault.as_str());
         let ask = |client, rest: &str| {
             let (to, request) = rest.split_once(':').ok_or(MOVES)?;
             Ok(Self::Ask(client, node(to)?, request.trim().into()))
@@ -78,7 +80,7 @@ impl Move {
             ("resume", [name]) => Self::Resume(node(name)?),
             ("heal", []) => Self::Heal,
             ("finish", []) => Self::Finish,
-            ("cut", _) => match (rest.split_once('|'), rest.split_once("->")) {
+            ("partition", _) => match (rest.split_once('|'), rest.split_once("->")) {
                 (Some((one, other)), _) => Self::Cut(group(one)?, group(other)?),
                 (_, Some((from, to))) => Self::CutOneWay(group(from)?, group(to)?),
                 _ => return Err("expected 'cut n1 | n2 n3' or 'cut n1 -> n2 n3'".into()),
@@ -126,6 +128,8 @@ mod tests {
             ("c3  asks n1: read x", Move::Ask(Some(2), n1, "read x".into())),
             ("cut n1 | n2 n3", Move::Cut(vec![n1], vec![n2, n3])),
             ("cut n3->n1", Move::CutOneWay(vec![n3], vec![n1])),
+            ("partition n1 | n2", Move::Cut(vec![n1], vec![n2])),
+            ("kill n2", Move::Crash(n2)),
             ("lose n1 n2 4", Move::Lose(n1, n2, 4)),
             ("expire Retry { of: 1 } of n3", Move::Expire(n3, "Retry { of: 1 }".into())),
             ("skew n1 -20ms", Move::Skew(n1, -20)),

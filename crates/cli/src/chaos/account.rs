@@ -29,12 +29,12 @@ pub(super) fn of(
         };
         account.miss(&format!("no {} took effect", kind.name()), why);
     }
-    if options.faults.contains(&Some(Trouble::Cut)) && !subject.kinds.contains(&Trouble::Cut) {
+    if subject.requested.contains(&Trouble::Cut) && !subject.kinds.contains(&Trouble::Cut) {
         account.pass_over("cuts", "a single server cannot be partitioned");
     }
     for effect in run.effects.iter().filter(|effect| effect.hit > 0) {
         let kind = Trouble::ALL.into_iter().find(|kind| kind.name() == effect.kind);
-        let given = any.inject.iter().filter(|it| kind.is_some_and(|kind| is_of(kind, &it.fault)));
+        let given = subject.injected.iter().filter(|it| kind.is_some_and(|kind| is_of(kind, &it.fault)));
         if let missed @ 1.. = (given.count() as u64).saturating_sub(effect.hit) {
             let what = format!("{missed} of the --inject faults");
             account.miss(

@@ -3,22 +3,16 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use anyhow::{Result, ensure};
-use splitbrain_core::FaultKind;
+use anyhow::{Result, anyhow, ensure};
+use splitbrain_core::{FaultKind, Injection};
 use splitbrain_course::commands as course;
 use splitbrain_serve::Protocol;
-use splitbrain_serve::chaos::{Program, Trouble};
+use splitbrain_serve::chaos::{Program, Trouble, parse_injection};
 use splitbrain_term::Interrupt;
 
 use crate::options::chaos::{AnyServer, Chaos};
 use crate::processes;
 
-/// The faults that need no help from a program, and their kinds in the simulator.
-const UNAIDED: [(Trouble, FaultKind); 3] = [
-    (Trouble::Kill, FaultKind::Crash),
-    (Trouble::Pause, FaultKind::Pause),
-    (Trouble::Cut, FaultKind::Partition),
-];
 /// The requests per second for an exercise, which writes its whole disk at each sync.
 const EXERCISE_RATE: u32 = 50;
 
@@ -31,6 +25,10 @@ pub(super) struct Subject {
     pub(super) servers: u16,
     /// The kinds of random faults.
     pub(super) kinds: BTreeSet<Trouble>,
+    /// The kinds in `--faults`, including any that these servers are too few for.
+    pub(super) requested: BTreeSet<Trouble>,
+    /// The faults in `--inject`.
+    pub(super) injected: Vec<Injection>,
     /// The workload and the settings, unless the program takes the options of the built-in server.
     pub(super) foreign: Option<(String, Program)>,
 }
@@ -44,6 +42,8 @@ impl Subject {
             arguments: vec!["serve".into(), options.node.clone()],
             servers: 3,
             kinds: Trouble::ALL.into(),
+            requested: requested_kinds(options)?,
+            injected: Vec::new(),
             foreign: None,
         };
         if let Some(bin) = &options.bin {
@@ -52,7 +52,7 @@ impl Subject {
             (subject.program, subject.arguments) = (bin.clone(), options.args.clone());
         }
         if let Some(workload) = &options.any.workload {
-            subject.kinds = UNAIDED.map(|(kind, _)| kind).into();
+            subject.kinds = Trouble::ANY_SERVER.kinds.iter().copied().collect();
             subject.foreign = Some((workload.clone(), program(options)?));
         } else if options.node == "raft" {
             ensure!(
@@ -69,8 +69,15 @@ impl Subject {
         let spare = subject.foreign.as_ref().map_or(0, |(_, program)| program.spare);
         subject.servers = options.cluster.unwrap_or(subject.servers) + spare;
         if !options.faults.is_empty() || !options.any.inject.is_empty() {
-            subject.kinds = options.faults.iter().flatten().copied().collect();
+            subject.kinds.clone_from(&subject.requested);
         }
+
+        for text in &options.any.inject {
+            let faults = parse_injection(text, subject.servers)
+                .map_err(|why| anyhow!("invalid --inject value {text:?}\n  {why}"))?;
+            subject.injected.extend(faults);
+        }
+
         // For a single server, all kinds are those that it can have.
         let are_all = options.faults.is_empty() || subject.kinds.len() == Trouble::ALL.len();
         if subject.servers == 1 && are_all {
@@ -100,7 +107,7 @@ impl Subject {
         }
         self.servers = self.servers.min(course::store_cluster_size()?);
         (self.program, self.arguments) = (store, vec!["serve".into()]);
-        self.kinds = UNAIDED.map(|(kind, _)| kind).into();
+        self.kinds = Trouble::ANY_SERVER.kinds.iter().copied().collect();
         self.foreign = Some(("txn-list-append".into(), program));
         Ok(())
     }
@@ -121,8 +128,8 @@ impl Subject {
         };
         let exercise = &course::find(&name)?.exercise;
         let config = &exercise.clusters.config;
-        let kinds = UNAIDED.iter().filter(|(_, simulated)| config.faults.contains(simulated));
-        self.kinds = kinds.map(|(kind, _)| *kind).collect();
+        let names = config.faults.iter().copied().map(FaultKind::fault_name);
+        self.kinds = names.filter_map(|name| Trouble::ANY_SERVER.kind(name)).collect();
         if self.kinds.is_empty() {
             self.kinds.insert(Trouble::Pause);
         }
@@ -133,6 +140,14 @@ impl Subject {
         self.foreign = Some((exercise.workload.clone(), program));
         Ok(true)
     }
+}
+
+fn requested_kinds(options: &Chaos) -> Result<BTreeSet<Trouble>> {
+    let is_built_in = options.node == "raft" && options.any.workload.is_none();
+    let engine = if is_built_in { Trouble::BUILT_IN } else { Trouble::ANY_SERVER };
+
+    let kinds = options.faults.iter().filter_map(|name| engine.parse_or_none(name).transpose());
+    kinds.collect::<Result<_, _>>().map_err(|why| anyhow!("--faults: {why}"))
 }
 
 fn program(options: &Chaos) -> Result<Program> {

@@ -10,7 +10,7 @@ use splitbrain_core::quantity::Span;
 use splitbrain_runner::consistency_model;
 
 use super::numbers::{count, time, wait};
-use super::values::{Action, Injection, Order, Trouble, read_fault};
+use super::values::{Action, Order};
 
 #[derive(Args, Debug)]
 pub(crate) struct Chaos {
@@ -30,8 +30,8 @@ pub(crate) struct Chaos {
     pub(crate) seed: u64,
     /// The faults to inject: crash, pause, partition, disk, clock, or none [default: all; with -w:
     /// crash, pause, partition]
-    #[arg(long, value_delimiter = ',', value_parser = trouble, value_name = "KINDS")]
-    pub(crate) faults: Vec<Option<Trouble>>,
+    #[arg(long, value_delimiter = ',', value_name = "KINDS")]
+    pub(crate) faults: Vec<String>,
     /// Perform N rolling restarts instead of injecting faults. Every request must succeed
     #[arg(long, value_name = "N", conflicts_with_all = ["faults", "time_limit", "minutes"])]
     #[arg(value_parser = count(1..=10_000_u32))]
@@ -80,11 +80,11 @@ pub(crate) struct AnyServer {
     /// removes=n1 LEAVE n1'. Can be repeated
     #[arg(long, conflicts_with = "rolling_restart")]
     pub(crate) order: Vec<Order>,
-    /// Inject a specific kill, pause or cut instead of random faults, such as 'at=2 for=1.5 kill
-    /// n1'. Can be repeated
-    #[arg(long, value_name = "FAULT", value_parser = read_fault)]
+    /// Inject a specific crash, pause or partition instead of random faults, such as 'at=2 for=1.5
+    /// crash n1' or 'at=1 for=4 partition between n1 and n2,n3'. Can be repeated
+    #[arg(long, value_name = "FAULT")]
     #[arg(conflicts_with_all = ["faults", "rolling_restart", "stretch"])]
-    pub(crate) inject: Vec<Injection>,
+    pub(crate) inject: Vec<String>,
     /// Multiply fault durations and intervals by N, for servers with long timeouts
     #[arg(long, value_name = "N", value_parser = count(1..=100_u32))]
     pub(crate) stretch: Option<u32>,
@@ -107,12 +107,4 @@ pub(crate) struct AnyServer {
     /// ...
     #[arg(long, value_delimiter = ',', value_parser = consistency_model, value_name = "MODELS")]
     pub(crate) consistency_models: Vec<Model>,
-}
-
-fn trouble(name: &str) -> Result<Option<Trouble>, String> {
-    if name == "none" {
-        Ok(None)
-    } else {
-        name.parse::<Trouble>().map(Some).map_err(|why| why.to_string())
-    }
 }

@@ -8,12 +8,11 @@ use clap::Args;
 use splitbrain_checkers::consistency::Model;
 use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::workload::Topology;
-use splitbrain_core::{FaultKind, Ratio, us};
+use splitbrain_core::{Ratio, us};
 use splitbrain_runner::consistency_model;
-use splitbrain_term::nearest;
 
 use super::numbers::{count, time};
-use super::values::{Concurrency, Distribution, Victims};
+use super::values::{Concurrency, Distribution, ProcessFault, Victims, process_fault};
 
 /// The options of a test: those of `sim`, and Maelstrom's. Maelstrom's names work, too.
 #[derive(Args, Clone, Debug)]
@@ -85,10 +84,10 @@ pub(crate) struct Test {
     /// Latency distribution: constant, uniform, exponential
     #[arg(long, default_value = "constant", value_name = "SHAPE")]
     pub(crate) latency_dist: Distribution,
-    /// The faults to inject, separated by commas: partition, crash, pause
+    /// The faults to inject, separated by commas: partition, crash, pause, or none
     #[arg(long = "faults", alias = "nemesis")]
-    #[arg(value_delimiter = ',', value_parser = nemesis, value_name = "KINDS")]
-    pub(crate) nemesis: Vec<FaultKind>,
+    #[arg(value_delimiter = ',', value_parser = process_fault, value_name = "KINDS")]
+    pub(crate) nemesis: Vec<ProcessFault>,
     /// How many nodes each crash or pause affects: one, minority, majority, all. Separate several
     /// values with commas to cycle through them [default: one or a minority, at random]
     #[arg(long = "fault-targets", alias = "nemesis-targets")]
@@ -140,6 +139,10 @@ pub(crate) struct Test {
 
 #[cfg(feature = "whole")]
 impl Test {
+    pub(crate) fn fault_kinds(&self) -> Vec<splitbrain_core::FaultKind> {
+        self.nemesis.iter().flatten().copied().collect()
+    }
+
     pub(crate) fn real_time_runs(&self) -> u64 {
         self.runs.unwrap_or(self.test_count)
     }
@@ -171,19 +174,6 @@ fn availability(text: &str) -> Result<Ratio, String> {
         Err("expected 'total' or a number from 0 to 1".into())
     } else {
         Ok(share)
-    }
-}
-
-/// Parses the name of a fault. Maelstrom calls a crash a kill.
-fn nemesis(name: &str) -> Result<FaultKind, String> {
-    match name {
-        "partition" => Ok(FaultKind::Partition),
-        "kill" | "crash" => Ok(FaultKind::Crash),
-        "pause" => Ok(FaultKind::Pause),
-        other => Err(match nearest(other, ["partition", "kill", "pause"]) {
-            Some(near) => format!("did you mean {near:?}?"),
-            None => "expected one of partition, kill, pause".into(),
-        }),
     }
 }
 

@@ -8,16 +8,23 @@ pub(crate) use typed::*;
 
 #[cfg(feature = "whole")]
 mod typed {
-    pub(crate) use splitbrain_core::Injection;
+    use splitbrain_core::FaultKind;
     pub(crate) use splitbrain_histories::format::Mapped;
     use splitbrain_histories::object::ASSUMPTIONS;
     pub(crate) use splitbrain_maelstrom::host::Victims;
     pub(crate) use splitbrain_maelstrom::{Concurrency, Distribution};
-    pub(crate) use splitbrain_serve::chaos::{Action, Order, Trouble, read_fault};
+    pub(crate) use splitbrain_serve::chaos::{Action, Order};
     pub(crate) use splitbrain_serve::{Address, Role, peer};
     use splitbrain_term::nearest;
 
     pub(crate) type Peer = (splitbrain_core::NodeId, Address);
+
+    /// An item in the `--faults` of `test`. `None` stands for `none`.
+    pub(crate) type ProcessFault = Option<FaultKind>;
+
+    pub(crate) fn process_fault(name: &str) -> Result<ProcessFault, String> {
+        splitbrain_maelstrom::host::FAULT_KINDS.parse_or_none(name)
+    }
 
     pub(crate) fn assumption(name: &str) -> Result<String, String> {
         match nearest(name, ASSUMPTIONS) {
@@ -32,8 +39,8 @@ mod typed {
 mod texts {
     pub(crate) use {String as Concurrency, String as Distribution, String as Peer};
     pub(crate) use {String as Action, String as Address, String as Mapped, String as Victims};
-    pub(crate) use {String as Injection, String as Order, text as read_fault};
-    pub(crate) use {String as Role, String as Trouble, text as assumption, text as peer};
+    pub(crate) use {String as Order, String as ProcessFault, text as process_fault};
+    pub(crate) use {String as Role, text as assumption, text as peer};
 
     pub(crate) fn text(text: &str) -> Result<String, std::convert::Infallible> {
         text.parse()

@@ -10,7 +10,8 @@
 
 use anyhow::{Result, anyhow};
 use splitbrain_checkers::Judge;
-use splitbrain_core::{FaultKind, Ratio};
+use splitbrain_maelstrom::host::FAULT_KINDS;
+use splitbrain_core::{Ratio};
 use splitbrain_course::folder::Folder;
 use splitbrain_machine::Simulated;
 use splitbrain_maelstrom::{HostError, Lockstep, TestRun};
@@ -104,7 +105,7 @@ fn graded<W: Judge>(options: &Test, folder: &Folder, mut program: Program<W>) ->
 /// exercise.
 fn once<W: Judge>(options: &Test, folder: &Folder, why: &str) -> Result<u8> {
     let config = &folder.exercise.clusters.config;
-    let possible = [FaultKind::Partition, FaultKind::Crash, FaultKind::Pause];
+    let possible = config.faults.iter().filter(|kind| FAULT_KINDS.kinds.contains(kind));
     let seconds = u32::try_from(config.duration.as_secs().max(1)).unwrap_or(u32::MAX);
     let clients = config.clients.to_string();
     let test = Test {
@@ -114,7 +115,7 @@ fn once<W: Judge>(options: &Test, folder: &Folder, why: &str) -> Result<u8> {
         rate: Ratio(config.operations, seconds),
         concurrency: clients.parse().map_err(|why| anyhow!("{clients} clients: {why}"))?,
         latency: std::time::Duration::from_millis(config.links.latency.bound() / 2_000_000),
-        nemesis: config.faults.iter().copied().filter(|kind| possible.contains(kind)).collect(),
+        nemesis: possible.copied().map(Some).collect(),
         nemesis_interval: config.fault_interval,
         topology: config.topology,
         ..options.clone()

@@ -175,7 +175,7 @@ impl Test {
             timeout: host.timeout::<W>(),
             links: Links::perfect(host.latency()),
             topology: self.topology,
-            faults: self.nemesis.iter().copied().collect(),
+            faults: self.fault_kinds().into_iter().collect(),
             fault_interval: self.nemesis_interval,
             consistency_models: self
                 .consistency_models

@@ -45,7 +45,7 @@ use splitbrain_core::{
 
 pub use error::HostError;
 pub use metrics::{Latencies, Metrics, Outcomes, Refusals, Traffic};
-pub use nemesis::schedule;
+pub use nemesis::{FAULT_KINDS, schedule};
 pub use options::{Concurrency, Distribution, Log, TestOptions};
 pub use traceback::Traceback;
 pub use victims::Victims;

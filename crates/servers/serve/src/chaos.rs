@@ -21,6 +21,7 @@ mod dialect;
 mod evidence;
 mod folders;
 mod foreign;
+mod inject;
 mod layout;
 mod links;
 mod logs;
@@ -60,7 +61,8 @@ pub use logs::Log;
 pub use orders::Ordered;
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use program::Program;
-pub use script::{Order, read_fault};
+pub use inject::parse_injection;
+pub use script::Order;
 
 use splitbrain_process::{Ports, Signal};
 

@@ -60,6 +60,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use splitbrain_core::fault_names::FaultName;
 use splitbrain_core::NodeId;
 
 use crate::model::{CLIENTS_MAX, NODES_MAX};
@@ -371,6 +372,7 @@ impl ScenarioStep {
 impl Action {
     fn parse(text: &str, nodes: u16) -> Result<Vec<Self>, String> {
         let (verb, rest) = text.split_once(' ').unwrap_or((text, ""));
+        let verb = FaultName::find(verb).map_or(verb, |fault| fault.as_str());
         let rest = rest.trim();
         let several = |names: &str| several(names, nodes);
         let each = |names: &str, action: &dyn Fn(NodeId) -> Self| {
@@ -392,7 +394,7 @@ impl Action {
                 let ticks = ticks.parse().map_err(|_| "expected 'tick n1 5'")?;
                 return each(who, &|node| Self::Tick { node, ticks });
             }
-            "cut" => {
+            "partition" => {
                 let one_way = rest.contains("->");
                 let sides = rest.split_once(if one_way { "->" } else { "|" });
                 let (side, others) =

@@ -95,7 +95,7 @@ pub(crate) const OPTIONS: &[Opt] = &[
 impl Clusters {
     pub(crate) fn read(given: &Given) -> Result<Self> {
         let seed = given.number("seed", 0..=u64::MAX)?;
-        let faults = given.list("faults", fault_kind)?;
+        let faults = given.list("faults", |name| FaultKind::SIMULATOR.parse_or_none(name))?;
         let faults = faults.map(|kinds| kinds.into_iter().flatten().collect());
         let models = given.list("consistency-models", consistency_model)?.unwrap_or_default();
         Ok(Self {
@@ -285,19 +285,6 @@ pub fn consistency_model(name: &str) -> Result<Model, String> {
     })
 }
 
-fn fault_kind(name: &str) -> Result<Option<FaultKind>, String> {
-    if name == "none" {
-        return Ok(None);
-    }
-    let names = FaultKind::EVERY.map(FaultKind::name);
-    FaultKind::EVERY.into_iter().find(|kind| kind.name() == name).map(Some).ok_or_else(|| {
-        match nearest(name, names) {
-            Some(near) => format!("did you mean {near:?}?"),
-            None => format!("expected one of {}, none", names.join(", ")),
-        }
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -328,6 +315,7 @@ mod tests {
             "--time-limit 2m --latency 0.5 --nodes 1k",
             "--nodes 1000 --time-limit 120 --latency 500us",
         );
+        check("--faults kill,cut", "--faults crash,partition");
         check("--calm", "--faults none");
         check("--latency 5 --clients 2 --adversary", "--adversary --clients 2 --latency 5");
     }

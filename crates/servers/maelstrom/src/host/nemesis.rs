@@ -9,11 +9,20 @@
 
 use std::time::Duration;
 
+use splitbrain_core::fault_names::Engine;
 use splitbrain_core::{
     Cut, CutMode, DiskLoss, Fault, FaultKind, Injection, Key, Moment, NodeId, Rng, Target, Time,
 };
 
 use super::{HostError, TestOptions};
+
+/// The faults that a Maelstrom program can get in a test.
+pub const FAULT_KINDS: Engine<FaultKind> = Engine {
+    title: "'splitbrain test'",
+    kinds: &[FaultKind::Partition, FaultKind::Crash, FaultKind::Pause],
+    name_of: FaultKind::fault_name,
+    elsewhere: Some((&FaultKind::EVERY, "to inject it, run 'splitbrain sim ./PROGRAM -w WORKLOAD'")),
+};
 
 /// Draws the faults of a test, in the order in which they begin.
 ///
@@ -72,17 +81,7 @@ fn strike(
         FaultKind::Pause => {
             victims(nodes, count, rng).map(|node| Fault::Pause { target: target(node) }).collect()
         }
-        FaultKind::Link
-        | FaultKind::Slow
-        | FaultKind::Disk
-        | FaultKind::Clock
-        | FaultKind::Churn
-        | FaultKind::Lie => {
-            return Err(HostError::Unsupported(format!(
-                "the fault {kind} is not supported for real-time processes: use partition, kill \
-                 or pause"
-            )));
-        }
+        _ => return Err(HostError::Unsupported(FAULT_KINDS.unsupported(kind.fault_name()))),
     })
 }
 
@@ -165,6 +164,6 @@ mod tests {
     fn impossible_faults_are_refused() {
         let options = TestOptions { nemesis: vec![FaultKind::Disk], ..TestOptions::maelstrom("x") };
         let error = schedule(&options, Key::new(0)).unwrap_err().to_string();
-        assert!(error.contains("fault disk"), "{error}");
+        assert!(error.contains("disk is not supported"), "{error}");
     }
 }

@@ -8,7 +8,7 @@
 use std::io;
 
 use mio::Poll;
-use splitbrain_core::{Cut, DiskLoss, EventKind, Fault, Finding, Injection, Target, Time};
+use splitbrain_core::{EventKind, Finding, Injection, Time};
 use splitbrain_term::Interrupt;
 
 use super::layout::Layout;
@@ -17,28 +17,13 @@ use super::program::Program;
 use super::traffic::Traffic;
 use super::{Chaos, News, Options};
 
-/// Checks that a fault needs no help from the program, and is within the run.
+/// Checks that a fault starts within the run.
 fn check(Injection { at, fault, .. }: &Injection, options: &Options) -> Result<(), String> {
-    let target = match fault {
-        Fault::Crash { target, disk: DiskLoss::KeepAll, .. }
-        | Fault::Pause { target }
-        | Fault::Partition { cut: Cut::Isolate(target), .. } => Some(target),
-        Fault::Partition { .. } => None,
-        _ => {
-            return Err(
-                "disk and clock faults require the built-in server; use kill, pause or cut".into(),
-            );
-        }
-    };
-    match target {
-        Some(Target::Node(node)) if node.0 >= options.servers => {
-            Err(format!("a fault targets {node}, but there is no such server; see --nodes"))
-        }
-        _ if at.since(Time::ZERO) >= options.time_limit => {
-            Err(format!("a fault is scheduled after the time limit: {fault}"))
-        }
-        _ => Ok(()),
+    if at.since(Time::ZERO) >= options.time_limit {
+        return Err(format!("a fault is scheduled after the time limit: {fault}"));
     }
+
+    Ok(())
 }
 
 impl<'a> Chaos<'a> {

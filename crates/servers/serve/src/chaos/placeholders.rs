@@ -98,7 +98,7 @@ impl Values {
 mod tests {
     use splitbrain_core::Rng;
 
-    use super::super::script::{Order, read_fault};
+    use super::super::{Order, parse_injection};
     use super::*;
 
     #[test]
@@ -116,7 +116,7 @@ mod tests {
         let mut rng = Rng::new(1);
         for _ in 0..20_000 {
             let text: String = (0..rng.below(12)).map(|_| *rng.pick(&pieces)).collect();
-            _ = (text.parse::<Order>(), read_fault(&text), expand(&text, &|_| None));
+            _ = (text.parse::<Order>(), parse_injection(&text, 3), expand(&text, &|_| None));
             assert_eq!(expand(&text.replace('{', "{{"), &|_| None), Ok(text));
         }
     }

@@ -11,9 +11,9 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::str::FromStr;
 use std::time::Duration;
 
+use splitbrain_core::fault_names::{Engine, FaultName};
 use splitbrain_core::{
     ClockFault, Cut, CutMode, DiskFault, DiskLoss, Fault, Injection, Key, Moment, NodeId, Rng,
     Target, Time, ms,
@@ -38,7 +38,33 @@ impl Trouble {
     /// All kinds.
     pub const ALL: [Self; 5] = [Self::Kill, Self::Pause, Self::Cut, Self::Disk, Self::Clock];
 
-    /// The name on the command line.
+    /// The faults of the built-in server, which cooperates with those of its disk and clock.
+    pub const BUILT_IN: Engine<Self> = Engine {
+        title: "'splitbrain chaos'",
+        kinds: &Self::ALL,
+        name_of: Self::fault_name,
+        elsewhere: None,
+    };
+
+    /// The faults that need no help from the server.
+    pub const ANY_SERVER: Engine<Self> = Engine {
+        title: "'splitbrain chaos' for your own server",
+        kinds: &[Self::Kill, Self::Pause, Self::Cut],
+        elsewhere: Some((&Self::ALL, "it only works in --faults for the built-in server")),
+        ..Self::BUILT_IN
+    };
+
+    const fn fault_name(self) -> FaultName {
+        match self {
+            Self::Kill => FaultName::Crash,
+            Self::Pause => FaultName::Pause,
+            Self::Cut => FaultName::Partition,
+            Self::Disk => FaultName::Disk,
+            Self::Clock => FaultName::Clock,
+        }
+    }
+
+    /// The name under which reports count it.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Kill => "kill",
@@ -53,22 +79,6 @@ impl Trouble {
 impl fmt::Display for Trouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
-    }
-}
-
-impl FromStr for Trouble {
-    type Err = String;
-
-    fn from_str(name: &str) -> Result<Self, String> {
-        let name = match name {
-            "crash" => "kill", // the names of `splitbrain sim`
-            "partition" => "cut",
-            name => name,
-        };
-        let known = Self::ALL.into_iter().find(|kind| kind.name() == name);
-        known.ok_or_else(|| {
-            format!("expected one of {}, none", Self::ALL.map(Self::name).join(", "))
-        })
     }
 }
 
@@ -224,7 +234,12 @@ pub(super) fn links(cut: &Cut, servers: u16) -> Vec<(NodeId, NodeId)> {
         Cut::OneWay { from: senders, to: receivers } => {
             senders.contains(from) && receivers.contains(to)
         }
-        _ => false, // this plan has no others
+        Cut::Groups(groups) => !groups.iter().any(|it| it.contains(from) && it.contains(to)),
+        Cut::Bridge { left, right, .. } => {
+            let crosses = |one, other| left.contains(one) && right.contains(other);
+            crosses(from, to) || crosses(to, from)
+        }
+        _ => false, // no plan has others
     };
     all.filter(is_cut).collect()
 }
@@ -273,12 +288,5 @@ mod tests {
         let one_way = Cut::OneWay { from: vec![n2], to: vec![n1, n3] };
         assert_eq!(links(&one_way, 3), [(n2, n1), (n2, n3)]);
         assert_eq!(links(&Cut::Isolate(Target::Node(n1)), 3).len(), 5, "and itself");
-    }
-
-    #[test]
-    fn a_misspelled_kind_is_refused() {
-        assert_eq!("disk".parse(), Ok(Trouble::Disk));
-        assert_eq!("partition".parse(), Ok(Trouble::Cut));
-        assert!("disc".parse::<Trouble>().unwrap_err().contains("kill, pause, cut, disk, clock"));
     }
 }

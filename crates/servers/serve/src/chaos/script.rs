@@ -1,11 +1,11 @@
-//! Orders and faults as people write them: settings, then words, as in `at=5 adds=n4 JOIN n4`.
+//! Orders as people write them: settings, then words, as in `at=5 adds=n4 JOIN n4`.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
 use std::time::Duration;
 
 use splitbrain_core::{
-    Cut, CutMode, DiskLoss, Fault, Injection, Moment, NodeId, Target, Time, quantity,
+    NodeId, quantity,
 };
 
 /// The largest number of seconds in a setting.
@@ -51,25 +51,6 @@ impl FromStr for Order {
     }
 }
 
-/// Reads a fault such as `at=2 for=1.5 kill n1`.
-///
-/// # Errors
-/// When the text is no such fault.
-pub fn read_fault(text: &str) -> Result<Injection, String> {
-    let line = Line::read(text, &["at", "for"])?;
-    let wrong = || "expected kill, pause or cut, as in 'at=2 for=1.5 kill n1'".to_owned();
-    let (at, lasts) = line.seconds("at")?.zip(line.seconds("for")?).ok_or_else(wrong)?;
-    let (kind, name) = line.rest.split_once(' ').ok_or_else(wrong)?;
-    let target = Target::Node(node(name.trim())?);
-    let fault = match kind {
-        "kill" => Fault::Crash { target, moment: Moment::Now, disk: DiskLoss::KeepAll },
-        "pause" => Fault::Pause { target },
-        "cut" => Fault::Partition { cut: Cut::Isolate(target), mode: CutMode::Drop },
-        _ => return Err(wrong()),
-    };
-    Ok(Injection { at: Time::ZERO + at, lasts, fault })
-}
-
 fn node(name: &str) -> Result<NodeId, String> {
     name.parse().map_err(|_| format!("unknown server {name:?}; servers are named n1, n2, ..."))
 }
@@ -99,7 +80,6 @@ impl<'a> Line<'a> {
     fn seconds(&self, name: &str) -> Result<Option<Duration>, String> {
         let Some(text) = self.settings.get(name) else { return Ok(None) };
         let span = quantity::time(text, Duration::from_secs(1));
-        let span = span.or_else(|| Duration::try_from_secs_f64(text.parse().ok()?).ok());
         let span = span.filter(|span| span.as_secs() <= SECONDS_MAX).map(Some);
         span.ok_or_else(|| format!("{name} takes 0 to {SECONDS_MAX} seconds, not {text:?}"))
     }

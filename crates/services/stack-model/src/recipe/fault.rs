@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_machine::SavedBy;
-use splitbrain_term::nearest;
+use splitbrain_core::fault_names::{Engine, FaultName};
 
 use crate::ids::{FaultId, PointId, ProgramId};
 use crate::recipe::observers::Observers;
@@ -18,7 +18,7 @@ use crate::time::MS;
 
 /// A kind of fault: see docs/reference/system-file.md.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[serde(rename_all = "kebab-case", try_from = "String")]
 pub enum FaultKind {
     #[serde(rename = "lost-answer")]
     LostResponse,
@@ -89,26 +89,66 @@ impl FaultKind {
         Self::RegionOutage,
     ];
 
+    /// The faults in simulated time, which are also those that a `system.toml` may name.
+    const SIMULATED: Engine<Self> = Engine {
+        title: "a system.toml",
+        kinds: &Self::ALL,
+        name_of: Self::fault_name,
+        elsewhere: None,
+    };
+
+    /// The faults in real time, where we control neither disks nor clocks.
+    const REAL: Engine<Self> = Engine {
+        title: "'splitbrain chaos system.toml'",
+        kinds: &[
+            Self::LostResponse,
+            Self::Reset,
+            Self::Delay,
+            Self::Partition,
+            Self::Crash,
+            Self::Pause,
+            Self::Restart,
+            Self::TruncatedResponse,
+            Self::IdleClose,
+            Self::Blackhole,
+            Self::Http429,
+            Self::Http503,
+            Self::Deploy,
+            Self::Failover,
+            Self::RegionOutage,
+        ],
+        elsewhere: Some((&Self::ALL, "it only works in 'splitbrain sim'")),
+        ..Self::SIMULATED
+    };
+
+    pub const fn engine(is_real: bool) -> Engine<Self> {
+        if is_real { Self::REAL } else { Self::SIMULATED }
+    }
+
     pub const fn name(self) -> &'static str {
+        self.fault_name().as_str()
+    }
+
+    const fn fault_name(self) -> FaultName {
         match self {
-            Self::LostResponse => "lost-answer",
-            Self::Reset => "reset",
-            Self::Delay => "delay",
-            Self::Partition => "partition",
-            Self::Crash => "crash",
-            Self::PowerCut => "power-cut",
-            Self::Pause => "pause",
-            Self::Restart => "restart",
-            Self::Deploy => "deploy",
-            Self::TruncatedResponse => "truncated-response",
-            Self::IdleClose => "idle-close",
-            Self::Blackhole => "blackhole",
-            Self::DiskFull => "disk-full",
-            Self::ClockJump => "clock-jump",
-            Self::Http429 => "http-429",
-            Self::Http503 => "http-503",
-            Self::Failover => "failover",
-            Self::RegionOutage => "region-outage",
+            Self::LostResponse => FaultName::LostResponse,
+            Self::Reset => FaultName::Reset,
+            Self::Delay => FaultName::Delay,
+            Self::Partition => FaultName::Partition,
+            Self::Crash => FaultName::Crash,
+            Self::PowerCut => FaultName::PowerCut,
+            Self::Pause => FaultName::Pause,
+            Self::Restart => FaultName::Restart,
+            Self::TruncatedResponse => FaultName::TruncatedResponse,
+            Self::IdleClose => FaultName::IdleClose,
+            Self::Blackhole => FaultName::Blackhole,
+            Self::DiskFull => FaultName::DiskFull,
+            Self::ClockJump => FaultName::ClockJump,
+            Self::Http429 => FaultName::Http429,
+            Self::Http503 => FaultName::Http503,
+            Self::Deploy => FaultName::Deploy,
+            Self::Failover => FaultName::Failover,
+            Self::RegionOutage => FaultName::RegionOutage,
         }
     }
 
@@ -131,8 +171,8 @@ impl FaultKind {
         self >= Self::DiskFull
     }
 
-    pub const fn needs_simulation(self) -> bool {
-        matches!(self, Self::PowerCut | Self::DiskFull | Self::ClockJump)
+    pub fn needs_simulation(self) -> bool {
+        !Self::REAL.kinds.contains(&self)
     }
 }
 
@@ -140,17 +180,15 @@ impl FromStr for FaultKind {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        let names = Self::ALL.map(Self::name);
-        match (name, Self::ALL.into_iter().find(|kind| kind.name() == name)) {
-            (_, Some(kind)) => Ok(kind),
-            ("lost-response", _) => Ok(Self::LostResponse),
-            ("kill", _) => Ok(Self::Crash),
-            ("cut", _) => Ok(Self::Partition),
-            _ => Err(match nearest(name, names) {
-                Some(near) => format!("unknown fault {name:?}; did you mean {near:?}?"),
-                None => format!("unknown fault {name:?}; expected one of {}", names.join(", ")),
-            }),
-        }
+        Self::SIMULATED.parse(name)
+    }
+}
+
+impl TryFrom<String> for FaultKind {
+    type Error = String;
+
+    fn try_from(name: String) -> Result<Self, String> {
+        name.parse()
     }
 }
 

@@ -17,7 +17,7 @@ const SIMULATED_MAX_MS: u64 = 3_600_000;
 /// Returns the faults for a recipe, or says why one of them cannot be injected.
 pub(crate) fn resolve(system: &System, faults: &[Fault], is_real: bool) -> Result<Vec<Fault>> {
     let resolved = faults.iter().enumerate().map(|(index, fault)| {
-        check_engine(fault, is_real)
+        check_end(fault, is_real)
             .and_then(|()| check_overlap(fault, &faults[..index]))
             .and_then(|()| target(system, fault))
             .map(|target| Fault { target, ..fault.clone() })
@@ -75,16 +75,12 @@ const fn end_ms(fault: &Fault) -> u64 {
     start_ms(fault) + fault.duration_ms
 }
 
-fn check_engine(fault: &Fault, is_real: bool) -> Result<()> {
-    if is_real {
-        let kind = fault.kind.name();
-        ensure!(!fault.kind.needs_simulation(), "{kind} only works in 'splitbrain sim'");
-    } else {
-        ensure!(
-            end_ms(fault) <= SIMULATED_MAX_MS,
-            "a simulated fault must end within an hour; at= and for= are in seconds"
-        );
-    }
+fn check_end(fault: &Fault, is_real: bool) -> Result<()> {
+    ensure!(
+        is_real || end_ms(fault) <= SIMULATED_MAX_MS,
+        "a simulated fault must end within an hour; at= and for= are in seconds"
+    );
+
     Ok(())
 }
 

@@ -18,7 +18,8 @@ const FILE: &str = "
 
 /// Resolves faults that are separated by semicolons.
 fn read(texts: &str, is_real: bool) -> anyhow::Result<Vec<Fault>> {
-    let faults: Vec<_> = texts.split(';').map(parse_injection).collect::<Result<_, _>>()?;
+    let faults = texts.split(';').map(|text| parse_injection(text, is_real));
+    let faults: Vec<_> = faults.collect::<Result<_, _>>()?;
     resolve(&parse(FILE).unwrap(), &faults, is_real)
 }
 
@@ -29,6 +30,13 @@ fn a_single_instance_means_the_same_in_both_engines() {
             let faults = read(&format!("at=1.5 for=200ms {kind} db-2"), is_real).unwrap();
             assert_eq!(faults, [Fault::injected(kind.parse().unwrap(), "db-2", 1_500, 200)]);
         }
+    }
+}
+
+#[test]
+fn every_kind_is_stored_under_its_name() {
+    for kind in FaultKind::ALL {
+        assert_eq!(serde_json::json!(kind), kind.name());
     }
 }
 
@@ -127,8 +135,8 @@ fn any_text_is_rejected_or_survives_a_round_trip() {
             letters[index] = *rng.pick(&[' ', ',', '=', '-', '9', '.', '\n', '→']);
         }
         let text = String::from_iter(letters);
-        let Ok(fault) = parse_injection(&text) else { continue };
-        assert_eq!(parse_injection(&describe(&fault)).unwrap(), fault, "{text:?}");
+        let Ok(fault) = parse_injection(&text, false) else { continue };
+        assert_eq!(parse_injection(&describe(&fault), false).unwrap(), fault, "{text:?}");
         for fault in resolve(&system, &[fault], false).unwrap_or_default() {
             let [from, to] = groups(&system, &fault);
             assert!(from.is_disjoint(&to), "{text:?}");

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_core::fault_names::{Engine, FaultName};
 use splitbrain_core::fixed_point::exponential;
 use splitbrain_core::{
     Cut, CutMode, DiskLoss, Fault, Injection, Moment, NodeId, Rng, Target, Time, ms,
@@ -39,7 +40,7 @@ pub struct Incident {
 
 /// What an incident does to a node.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(rename_all = "snake_case", try_from = "String")]
 #[non_exhaustive]
 pub enum Trouble {
     /// The node slows down by a factor of [`Machines::slowdown`](super::Machines::slowdown).
@@ -103,7 +104,31 @@ impl Incident {
     }
 }
 
+impl TryFrom<String> for Trouble {
+    type Error = String;
+
+    fn try_from(name: String) -> Result<Self, String> {
+        Self::INCIDENTS.parse(&name)
+    }
+}
+
 impl Trouble {
+    const INCIDENTS: Engine<Self> = Engine {
+        title: "incidents",
+        kinds: &[Self::Crash, Self::Pause, Self::Slow, Self::Cut],
+        name_of: Self::fault_name,
+        elsewhere: None,
+    };
+
+    const fn fault_name(self) -> FaultName {
+        match self {
+            Self::Slow => FaultName::Slow,
+            Self::Pause => FaultName::Pause,
+            Self::Crash => FaultName::Crash,
+            Self::Cut => FaultName::Partition,
+        }
+    }
+
     const fn of(self, node: NodeId) -> Fault {
         let target = Target::Node(node);
         match self {

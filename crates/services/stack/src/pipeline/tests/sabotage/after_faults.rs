@@ -24,7 +24,7 @@ pub(super) fn test(
 }
 
 pub(super) fn injecting(fault: &str) -> Options {
-    Options { injected: vec![parse_injection(fault).unwrap()], shrink: 0, ..options(0..2) }
+    Options { injected: vec![parse_injection(fault, false).unwrap()], shrink: 0, ..options(0..2) }
 }
 
 #[track_caller]
