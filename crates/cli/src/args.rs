@@ -68,11 +68,12 @@ pub(crate) enum Command {
                             splitbrain sim raft --for 10m\n  \
                             splitbrain sim abd/ack-before-sync\n  \
                             splitbrain sim raft --coverage\n  \
-                            splitbrain sim primary-backup --nodes 3 --faults partition\n  \
-                            splitbrain sim system.toml --help     options for testing your own stack")]
+                            splitbrain sim primary-backup --nodes 3 --faults partition")]
+    #[command(override_usage = "splitbrain sim [OPTIONS] <FILE.toml>\n       \
+                                splitbrain sim [OPTIONS] <NODE>")]
     Sim {
-        /// A built-in node (see 'splitbrain list'), a system.toml, or the path to a Maelstrom
-        /// program (requires -w)
+        /// A built-in node (see 'splitbrain list'), or the path to a Maelstrom program (requires
+        /// -w)
         node: String,
         #[command(flatten)]
         words: Words<sim::Sim>,
@@ -229,25 +230,27 @@ pub(crate) enum Command {
     Backup(options::backup::Backup),
     /// Kill, pause and partition real servers, and check their responses
     #[command(after_help = "Examples:\n  splitbrain chaos\n  \
-                            splitbrain chaos --time-limit 600 --seed 7\n  \
+                            splitbrain chaos --for 10m --seed 7\n  \
                             splitbrain chaos --faults crash,disk\n  \
                             splitbrain chaos --operator\n  \
                             splitbrain chaos --rolling-restart 5\n  \
                             splitbrain chaos replication\n  \
-                            splitbrain chaos system.toml --help     options for testing your own stack\n  \
                             splitbrain chaos -w lin-kv --bin ./server -- {id} {port} {peers} {data}")]
+    #[command(override_usage = "splitbrain chaos [OPTIONS] <FILE.toml>\n       \
+                                splitbrain chaos [OPTIONS] [NODE|EXERCISE] [-- <ARGS>...]")]
     Chaos(options::chaos::Chaos),
     /// Run a large batch of simulations on one or more machines
     #[command(
         after_help = "Examples:\n  splitbrain campaign raft --seeds 0..1000000 --out results\n\n  \
                       splitbrain campaign raft --seeds 0..1000000 --part 17/1000 --out results\n  \
                       splitbrain merge results\n\n  \
-                      splitbrain campaign raft --seeds 0..1000000 --queue nats://10.0.0.1:4222 --out results\n\n  \
-                      splitbrain campaign system.toml --help     options for testing your own stack"
+                      splitbrain campaign raft --seeds 0..1000000 --queue nats://10.0.0.1:4222 --out results"
     )]
+    #[command(override_usage = "splitbrain campaign [OPTIONS] <FILE.toml>\n       \
+                                splitbrain campaign [OPTIONS] <NODE>")]
     Campaign {
-        /// A built-in node (see 'splitbrain list'), a system.toml, or the path to a Maelstrom
-        /// program (requires -w)
+        /// A built-in node (see 'splitbrain list'), or the path to a Maelstrom program (requires
+        /// -w)
         node: String,
         #[command(flatten)]
         words: Words<campaign::Campaign>,

@@ -19,6 +19,7 @@ macro_rules! whole {
 
 // The command line.
 mod args;
+mod help;
 mod options;
 #[cfg(all(test, feature = "whole"))]
 mod reference;
@@ -101,8 +102,12 @@ pub fn main() -> ExitCode {
 }
 
 fn parse_and_run(arguments: &[OsString]) -> ExitCode {
-    let program = Cli::grouped();
+    let mut program = Cli::grouped();
     let words = &subjects::lossy(arguments);
+    if let Some(text) = help::of_both_forms(&program, words) {
+        program = program.mut_subcommand(&words[0], |command| command.override_help(text));
+    }
+
     let strays = match slips::strays(&program, words) {
         Ok(strays) => strays,
         Err(why) => {

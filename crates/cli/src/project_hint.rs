@@ -6,7 +6,28 @@ use crate::options::stack::{is_compose_file, is_system_file};
 
 /// Advice for a command line that failed.
 pub(crate) fn after_error(words: &[String]) -> Option<String> {
-    wrong_file(words).or_else(|| misplaced_injection(words))
+    wrong_file(words).or_else(|| misplaced_injection(words)).or_else(|| wrong_time_option(words))
+}
+
+/// `--for` limits a whole test and `--time-limit` each run, and not every command has both.
+fn wrong_time_option(words: &[String]) -> Option<String> {
+    let own = || words.iter().take_while(|word| *word != "--");
+    let has = |option| own().any(|word| word.split('=').next() == Some(option));
+    let is_for_system = own().any(|word| is_system_file(word));
+
+    let advice = match words.first()?.as_str() {
+        "test" if has("--for") => {
+            "Use --time-limit for the length of each run, and --runs for their number."
+        }
+        "campaign" if has("--for") => "A campaign tests fixed seeds. Use --runs for their number.",
+        "sim" | "campaign" if is_for_system && has("--time-limit") => {
+            "To limit the whole test, use 'splitbrain sim system.toml --for 10m'.\n\
+             The length of a short run is `time` under [test]."
+        }
+        _ => return None,
+    };
+
+    Some(advice.into())
 }
 
 /// Neither campaigns nor simulated nodes take `--inject`.

@@ -31,6 +31,13 @@ In a clone, `cargo splitbrain COMMAND` runs the program without installing it. `
 | `NO_COLOR` | no colors |
 | `TERM=dumb` | no colors, no progress line |
 
+| time option | limits | commands |
+|---|---|---|
+| `--for` | the whole test, in real time | `sim`, `chaos` |
+| `--time-limit` | how long each run sends requests and injects faults, on the run's own clock | `sim NODE`, `campaign NODE`, `test` |
+
+Both take seconds, or a unit as in `500ms`, `10m` or `8h`. `chaos` has only one limit, so it also accepts `--time-limit` for `--for`. With a `system.toml`, the length of a run is [`time` under `[test]`](system-file.md#test-settings).
+
 Failing runs are saved in `.splitbrain/runs` under the current directory: see [Run files](run-files.md).
 ";
 

@@ -42,6 +42,38 @@ fn a_wrong_word_is_named_and_so_is_the_nearest_right_one() {
 }
 
 #[test]
+fn the_other_time_option_is_suggested() {
+    refuses(&["test", "--bin", "x", "--for", "5"], "Use --time-limit");
+    refuses(&["sim", "system.toml", "--time-limit", "5"], "--for 10m");
+}
+
+#[test]
+fn for_has_the_same_values_everywhere() {
+    for command in [&["sim", "abd"][..], &["sim", "x.toml"], &["chaos"], &["chaos", "x.toml"]] {
+        refuses(&[command, &["--for", "0"]].concat(), "a plain 2 means 2s");
+    }
+}
+
+#[test]
+fn help_shows_both_forms_unless_the_subject_is_named() {
+    let help = |arguments: &[&str]| {
+        let output = splitbrain(arguments);
+        assert_eq!(output.status.code(), Some(0), "{arguments:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+
+    for (command, node) in [("sim", "abd"), ("chaos", "raft"), ("campaign", "abd")] {
+        let positions = |text: &str| ["--short-runs", "--nodes <N>"].map(|it| text.find(it));
+        let both = help(&[command, "--help"]);
+
+        assert!(matches!(positions(&both), [Some(first), Some(second)] if first < second), "{both}");
+        assert_eq!(help(&["help", command]), both);
+        assert!(matches!(positions(&help(&["help", command, "system.toml"])), [Some(_), None]));
+        assert!(matches!(positions(&help(&["help", command, node])), [None, Some(_)]));
+    }
+}
+
+#[test]
 fn a_project_file_in_place_of_a_node_leads_to_system_toml() {
     fs::create_dir_all(Path::new(HERE).join("webapp/ready")).unwrap();
     file("webapp/pyproject.toml", "[project]");

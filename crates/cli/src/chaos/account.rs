@@ -25,7 +25,7 @@ pub(super) fn of(
         let why = if *kind == Trouble::Cut && subject.servers == 1 {
             "a single server cannot be partitioned"
         } else {
-            "--time-limit is too short to inject a fault"
+            "the test is too short to inject a fault; raise --for"
         };
         account.miss(&format!("no {} took effect", kind.name()), why);
     }

@@ -17,11 +17,12 @@ pub(crate) struct Chaos {
     /// What to test: raft (the built-in store) or, in a lab directory, an exercise or 'store'
     #[arg(default_value = "raft", value_name = "NODE|EXERCISE", conflicts_with = "workload")]
     pub(crate) node: String,
-    /// How long to send requests and inject faults, in seconds
-    #[arg(long, default_value = "30", value_name = "SECONDS")]
-    #[arg(value_parser = time("time-limit", Span::seconds(ms(1), 100_000)))]
+    /// How long to send requests and inject faults, such as 30s, 10m or 8h. In chaos, --time-limit
+    /// means the same
+    #[arg(long = "for", alias = "time-limit", default_value = "30s", value_name = "TIME")]
+    #[arg(value_parser = time("for", Span::seconds(ms(1), 100_000)))]
     pub(crate) time_limit: Duration,
-    /// The same as --time-limit, in minutes
+    /// The same as --for, in minutes
     #[arg(long, value_name = "MINUTES", conflicts_with = "time_limit")]
     #[arg(value_parser = time("minutes", Span::of(ms(60_000), ms(1), ms(90_000_000))))]
     pub(crate) minutes: Option<Duration>,

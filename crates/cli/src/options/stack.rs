@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use splitbrain_core::ms;
-use splitbrain_core::quantity::{self, Span};
+use splitbrain_core::quantity;
+use splitbrain_runner::sim::TEST_TIME;
 
 use super::numbers::{count, time, wait};
 
@@ -23,6 +24,9 @@ pub(crate) enum Stack {
     /// Test the services in a system.toml in simulation, with fault injection
     #[command(name = "sim system.toml", hide = true)]
     #[command(override_usage = "splitbrain sim [OPTIONS] <FILE.toml>")]
+    #[command(after_help = "Examples:\n  splitbrain sim system.toml\n  \
+                            splitbrain sim system.toml --for 10m --junit splitbrain.xml\n  \
+                            splitbrain sim system.toml --inject at=1 for=2 crash db")]
     Sim {
         #[command(flatten)]
         common: Common,
@@ -39,7 +43,7 @@ pub(crate) enum Stack {
         seed: Option<u64>,
         /// Keep starting new runs for this long, such as 30s, 10m or 8h
         #[arg(long = "for", value_name = "TIME", conflicts_with_all = ["seeds", "seed"])]
-        #[arg(value_parser = time("for", Span::seconds(ms(1), 1_000_000)))]
+        #[arg(value_parser = time("for", TEST_TIME))]
         time: Option<Duration>,
         /// The same as --faults none
         #[arg(long, conflicts_with_all = ["faults", "inject"])]
@@ -67,12 +71,15 @@ pub(crate) enum Stack {
     /// Test the services in a system.toml in real time, with fault injection
     #[command(name = "chaos system.toml", hide = true)]
     #[command(override_usage = "splitbrain chaos [OPTIONS] <FILE.toml>")]
+    #[command(after_help = "Examples:\n  splitbrain chaos system.toml\n  \
+                            splitbrain chaos system.toml --for 5m --faults crash,partition")]
     Chaos {
         #[command(flatten)]
         common: Common,
-        /// Keep starting new runs for this many seconds
-        #[arg(long, alias = "for", default_value = "30", value_name = "SECONDS")]
-        #[arg(value_parser = time("time-limit", Span::seconds(ms(1), 100_000)))]
+        /// Keep starting new runs for this long, such as 30s, 10m or 8h. In chaos, --time-limit
+        /// means the same
+        #[arg(long = "for", alias = "time-limit", default_value = "30s", value_name = "TIME")]
+        #[arg(value_parser = time("for", TEST_TIME))]
         time_limit: Duration,
         /// The seed for the first run with faults
         #[arg(long, default_value_t = 1, value_parser = count(0..=u64::MAX - 1))]
@@ -81,7 +88,7 @@ pub(crate) enum Stack {
         #[arg(long, value_name = "N", value_parser = first_seeds)]
         #[arg(conflicts_with_all = ["time_limit", "seed", "seeds"])]
         runs: Option<Range<u64>>,
-        /// Run each seed in this range, instead of using --time-limit and --seed
+        /// Run each seed in this range, instead of using --for and --seed
         #[arg(long, value_name = "FIRST..END", value_parser = seeds)]
         #[arg(conflicts_with_all = ["time_limit", "seed"])]
         seeds: Option<Range<u64>>,
@@ -100,6 +107,8 @@ pub(crate) enum Stack {
     /// Test the services in a system.toml with many seeds, on one or more machines
     #[command(name = "campaign system.toml", hide = true)]
     #[command(override_usage = "splitbrain campaign [OPTIONS] <FILE.toml>")]
+    #[command(after_help = "Examples:\n  splitbrain campaign system.toml --runs 1200 --out results\n  \
+                            splitbrain campaign system.toml --runs 1200 --part 3/10 --out results")]
     Campaign(Campaign),
 }
 

@@ -55,7 +55,7 @@ pub(crate) struct Test {
     #[arg(long, default_value_t = 1, value_name = "N", conflicts_with_all = ["virtual_time", "exercise"])]
     #[arg(value_parser = count(1..=u64::MAX))]
     pub(crate) test_count: u64,
-    /// How long to send requests, in seconds
+    /// How long each run sends requests and injects faults, in seconds
     #[arg(long, default_value = "60", value_parser = time("time-limit", SECONDS), value_name = "SECONDS")]
     pub(crate) time_limit: Duration,
     /// Total requests per second across all clients

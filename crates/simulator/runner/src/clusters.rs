@@ -69,8 +69,8 @@ pub(crate) const OPTIONS: &[Opt] = &[
     Opt::value(
         "time-limit",
         "SECONDS",
-        "How long to send requests and inject faults, in simulated seconds [default: set by the \
-         node, usually 5]",
+        "How long each run sends requests and injects faults, in simulated seconds [default: set \
+         by the node, usually 5]",
     ),
     Opt::value(
         "latency",

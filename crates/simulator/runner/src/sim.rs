@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use splitbrain_core::quantity::Span;
 use splitbrain_core::remark::NOT_TESTED;
-use splitbrain_core::{ms, quantity};
+use splitbrain_core::{ms, };
 use splitbrain_search::{Budget, CampaignOptions, Plan, Session};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Deployed, Subject, Variety, run_unjudged};
@@ -32,7 +33,7 @@ pub const USAGE: Usage = Usage {
         deploying::OPTIONS,
         &[deploying::SWEEP],
         &[
-            Opt::value("for", "TIME", "Keep running more seeds for this long: 30s, 10m or 8h")
+            Opt::value("for", "TIME", "Keep starting new runs for this long, such as 30s, 10m or 8h")
                 .excluding(&["runs", "seeds", "seed", "sweep"]),
             Opt::value("shrink", "RUNS", "Maximum number of runs for shrinking [default: 5000]"),
             Opt::flag(
@@ -48,6 +49,9 @@ pub const USAGE: Usage = Usage {
         ],
     ],
 };
+
+/// The values of `--for`: how long a command keeps testing, in real time.
+pub const TEST_TIME: Span = Span::seconds(ms(1), 365 * 24 * 3_600);
 
 /// What the user has asked for.
 #[derive(Debug)]
@@ -70,7 +74,7 @@ impl Sim {
         Ok(Self {
             clusters: Clusters::read(given)?,
             deploying: Box::new(Deploying::read(given)?),
-            time: given.value("for", time)?,
+            time: given.time("for", &TEST_TIME)?,
             given: given.clone(),
             workload: given.text("workload"),
             config: given.value("config", |text| {
@@ -163,25 +167,5 @@ impl Sim {
         };
         let names = self.deploying.set.iter().map(|(name, _)| name).filter(is_new);
         names.filter(is_unread).map(|name| format!("--set {}", shown(name, 24))).collect()
-    }
-}
-
-fn time(text: &str) -> Result<Duration, String> {
-    let time = quantity::time(text, Duration::ZERO).filter(|time| !time.is_zero());
-    time.ok_or_else(|| "expected a time above 0 with a unit, such as 30s, 10m or 8h".into())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_time_has_a_unit() {
-        for (text, seconds) in [("30s", 30), ("10m", 600), ("10 min", 600), ("1h30m", 5_400)] {
-            assert_eq!(time(text), Ok(Duration::from_secs(seconds)));
-        }
-        for text in ["", "10", "0s", "-1s", "99999999999h"] {
-            assert!(time(text).is_err(), "{text}");
-        }
     }
 }

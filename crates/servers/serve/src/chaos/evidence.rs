@@ -21,7 +21,7 @@ pub(super) const RESTART: &str = "restart";
 
 /// The reasons why a fault has no effect.
 pub(super) const TOO_SHORT: &str = "no fault started before the end of the run";
-pub(super) const DOWN: &str = "the target server was down; try a longer --time-limit";
+pub(super) const DOWN: &str = "the target server was down; raise --for";
 pub(super) const OUTLIVES: &str =
     "the server's port stayed open, probably held by a detached child process";
 pub(super) const RUNS_ON: &str = "one of the server's processes did not stop";
