@@ -73,6 +73,11 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
         "each thread explores some of the states; the verdict is the same on any number of them",
     ),
     (
+        "crates/base/core/src/real_time/host.rs",
+        &["Instant", "SystemTime"],
+        "it runs nodes as real servers; no simulation uses it",
+    ),
+    (
         "crates/base/core/src/side_by_side.rs",
         &["std::thread"],
         "threads carry out several tasks at once; the result is the same on any number of them",

@@ -4,7 +4,8 @@
 //! real network, and be checked the same way in each. A [`Node`] is therefore a state machine that
 //! does no I/O of its own. It accesses time, randomness, its disk and its peers through a
 //! [`Context`], which records each action as an [`Effect`]. An *engine*, such as `splitbrain-sim`,
-//! calls the node's handlers and performs their effects in order. This crate contains no engine.
+//! calls the node's handlers and performs their effects in order. Outside the simulator, the
+//! host in [`real_time`] does that.
 //!
 //! A node may crash between any two effects. It then loses its in-memory state, but keeps the data
 //! that it wrote to `cx.disk` and synced.
@@ -39,6 +40,7 @@ pub mod opaque;
 pub mod place;
 pub mod quantity;
 mod random;
+pub mod real_time;
 pub mod remark;
 mod rpc;
 mod rule;

@@ -19,20 +19,19 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::sync::mpsc::{Receiver, sync_channel};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use splitbrain_core::real_time::{Action, Clock, EventLoop, Host, Input, Io, wall_clock};
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{
-    Choices, Context, Disk, Effect, ErrorCode, Key, Node, NodeId, Printed, Request, RequestId,
-    Response, Rng, Time, Wal,
+    Choices, Context, Disk, ErrorCode, Key, Node, NodeId, Printed, Request, RequestId,
+    Rng, Time, Wal, ms,
 };
 
-use crate::protocol::{Envelope, Head, Init, Malformed, first_request, renamed, shown, write_line};
-use crate::timers::Timers;
+use crate::protocol::{Envelope, Head, Init, first_request, renamed, shown, write_line};
 use demo::Demo;
 pub use demo::SLOWDOWN;
 
@@ -92,24 +91,12 @@ where
 {
     let lines = read_lines(input);
     let mut guest: Guest<N, _> = Guest::new(output, folder.map(Path::to_owned));
-    loop {
-        let line = match guest.until_timer() {
-            Some(patience) => match lines.recv_timeout(patience) {
-                Ok(line) => Some(line),
-                Err(RecvTimeoutError::Timeout) => None,
-                Err(RecvTimeoutError::Disconnected) => return Ok(()),
-            },
-            None => match lines.recv() {
-                Ok(line) => Some(line),
-                Err(_) => return Ok(()),
-            },
-        };
-        match line {
-            Some(line) => guest.hear(&line)?,
-            None => guest.fire_timers()?,
-        }
-        guest.output.flush()?;
+
+    while let Some(line) = guest.next_line(&lines)? {
+        guest.hear(&line)?;
     }
+
+    Ok(())
 }
 
 /// The `main` function of an exercise that is served: runs the node `N` on stdin and stdout. The
@@ -145,29 +132,25 @@ fn read_lines(mut input: impl BufRead + Send + 'static) -> Receiver<Vec<u8>> {
     receiver
 }
 
-/// A node, with everything that it needs to run as a process.
+/// Turns lines into the inputs of a node.
 struct Guest<N: Node, O> {
-    output: O,
-    folder: Option<PathBuf>,
-    names: Vec<String>,
-    cx: Option<Context<N>>,
-    node: Option<N>,
-    clock: Clock,
-    /// The time of the last line, in milliseconds.
-    told_ms: u64,
-    timers: Timers<N::Timer>,
-    /// Unanswered requests: the client's name and its `msg_id`.
-    asked: BTreeMap<RequestId, (String, u64)>,
+    /// The node, once `init` has started it.
+    node: Option<EventLoop<N>>,
+    outside: Outside<O>,
+    /// The time of the last line, if the runner offers lockstep.
+    told: Time,
     requests: u32,
-    rng: Rng,
-    demo: Option<Demo>,
 }
 
-/// The source of the time.
-enum Clock {
-    Real(Instant),
-    /// The time in the runner's lines.
-    Virtual,
+/// Turns the actions of a node into lines and files.
+struct Outside<O> {
+    output: O,
+    folder: Option<PathBuf>,
+    me: NodeId,
+    names: Vec<String>,
+    /// Unanswered requests: the client's name and its `msg_id`.
+    asked: BTreeMap<RequestId, (String, u64)>,
+    demo: Option<Demo>,
 }
 
 /// The body of a message between nodes.
@@ -182,82 +165,74 @@ where
     N::Message: Serialize + DeserializeOwned,
 {
     fn new(output: O, folder: Option<PathBuf>) -> Self {
-        Self {
+        let outside = Outside {
             output,
             folder,
+            me: NodeId(0),
             names: Vec::new(),
-            cx: None,
-            node: None,
-            clock: Clock::Real(Instant::now()),
-            told_ms: 0,
-            timers: Timers::default(),
             asked: BTreeMap::new(),
-            requests: 0,
-            rng: Rng::new(entropy()),
             demo: Demo::from_environment(),
-        }
+        };
+
+        Self { node: None, outside, told: Time::ZERO, requests: 0 }
     }
 
-    fn now(&self) -> Time {
-        match self.clock {
-            Clock::Real(started) => Time::ZERO + started.elapsed(),
-            Clock::Virtual => Time::ZERO + Duration::from_millis(self.told_ms),
-        }
-    }
-
-    /// The time until the next timer expires. `None` if no timer is armed, and in lockstep, where
-    /// the runner wakes the node.
-    fn until_timer(&self) -> Option<Duration> {
-        match self.clock {
-            Clock::Real(_) => self.timers.next().map(|at| at - self.now()),
-            Clock::Virtual => None,
+    fn next_line(&mut self, lines: &Receiver<Vec<u8>>) -> io::Result<Option<Vec<u8>>> {
+        match &mut self.node {
+            Some(node) => node.next_event(lines, &mut self.outside),
+            None => Ok(lines.recv().ok()),
         }
     }
 
     fn hear(&mut self, line: &[u8]) -> io::Result<()> {
         #[derive(Deserialize)]
         struct Clocked {
-            now_ms: Option<u64>,
+            now_ms: u64,
         }
-        // Only lines of a runner that offers lockstep have the time.
-        let clocked = serde_json::from_slice::<Clocked>(line);
-        self.told_ms = clocked.ok().and_then(|line| line.now_ms).unwrap_or(self.told_ms);
-        self.fire_timers()?;
+
+        if let Ok(Clocked { now_ms }) = serde_json::from_slice(line) {
+            self.told = Time::ZERO + ms(now_ms);
+        }
+        if let Some(node) = self.node.as_mut().filter(|node| is_in_lockstep(node)) {
+            node.host.set_clock(Clock::Manual(self.told));
+            node.fire_timers(&mut self.outside)?;
+        }
+
         let understood = Envelope::parse(line).and_then(|envelope| {
             let head = envelope.head()?;
             Ok((envelope, head))
         });
         match understood {
             Ok((envelope, head)) => self.handle(&envelope, &head)?,
-            Err(malformed) => self.complain(&malformed)?,
+            Err(malformed) => writeln!(io::stderr(), "{malformed}")?,
         }
-        if let Clock::Virtual = self.clock {
-            let wake_ms = self.timers.next().map(|at| at.as_nanos().div_ceil(1_000_000));
-            let line = json!({"body": {"type": "yield", "wake_ms": wake_ms}});
-            writeln!(self.output, "{line}")?;
-        }
-        Ok(())
-    }
 
-    #[expect(clippy::unused_self, reason = "called like the other functions that handle a line")]
-    fn complain(&self, malformed: &Malformed) -> io::Result<()> {
-        writeln!(io::stderr(), "{malformed}")
+        if let Some(node) = self.node.as_ref().filter(|node| is_in_lockstep(node)) {
+            let wake_ms = node.next_timer().map(|at| at.as_nanos().div_ceil(1_000_000));
+            let line = json!({"body": {"type": "yield", "wake_ms": wake_ms}});
+            writeln!(self.outside.output, "{line}")?;
+        }
+
+        Ok(())
     }
 
     fn handle(&mut self, envelope: &Envelope<'_>, head: &Head<'_>) -> io::Result<()> {
         let body = envelope.body.get();
-        let sender = self.names.iter().position(|name| *name == envelope.src);
+        let sender = self.outside.names.iter().position(|name| *name == envelope.src);
+
         match (&*head.kind, sender) {
             ("wake", None) => Ok(()),
             ("init", None) => match serde_json::from_str::<Init>(body) {
                 Ok(init) => self.init(init, &envelope.src),
                 Err(error) => writeln!(io::stderr(), "init: {error}"),
             },
-            (_, Some(_)) if self.is_disconnected() && envelope.src != envelope.dest => Ok(()),
+            (_, Some(_)) if self.outside.is_disconnected() && envelope.src != envelope.dest => {
+                Ok(())
+            }
             (_, Some(from)) => match serde_json::from_str::<Said<N::Message>>(body) {
                 Ok(Said { message }) => {
                     let from = NodeId(u16::try_from(from).unwrap_or(u16::MAX));
-                    self.step(|node, cx| node.on_message(cx, from, message))
+                    self.step(Input::Message(from, message))
                 }
                 Err(error) => writeln!(io::stderr(), "{}: {error}", shown(body.as_bytes())),
             },
@@ -265,51 +240,53 @@ where
         }
     }
 
-    fn is_disconnected(&self) -> bool {
-        self.demo.as_ref().is_some_and(|demo| !demo.is_connected)
-    }
-
-    fn init(&mut self, init: Init, host: &str) -> io::Result<()> {
+    fn init(&mut self, init: Init, runner: &str) -> io::Result<()> {
+        let outside = &mut self.outside;
         let me = init.node_ids.iter().position(|name| *name == init.node_id).unwrap_or(0);
         let count = u16::try_from(init.node_ids.len()).unwrap_or(u16::MAX);
-        let id = NodeId(u16::try_from(me).unwrap_or(u16::MAX));
-        self.names = init.node_ids;
-        let mut answer = json!({"type": "init_ok", "in_reply_to": init.msg_id});
-        if init.lockstep {
-            answer["lockstep"] = true.into();
-            self.clock = Clock::Virtual;
-            self.rng = Rng::new(init.seed.unwrap_or(0));
-        }
-        let disk = match self.file(id).map(fs::read) {
+        outside.me = NodeId(u16::try_from(me).unwrap_or(u16::MAX));
+        outside.names = init.node_ids;
+
+        let disk = match outside.file().map(fs::read) {
             Some(Ok(bytes)) => N::Disk::load(&bytes).map_err(io::Error::other)?,
             Some(Err(error)) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => N::Disk::default(),
         };
-        let choices = Choices::Random(Key::new(self.rng.next_u64()), 0);
-        self.cx = Some(Context::boot(id, count, disk, choices));
-        self.say(host, &answer.to_string())?;
-        self.start()
-    }
 
-    fn start(&mut self) -> io::Result<()> {
-        self.set_clocks();
-        self.node = self.cx.as_mut().map(N::start);
-        self.perform()
+        let mut answer = json!({"type": "init_ok", "in_reply_to": init.msg_id});
+        let (clock, seed) = if init.lockstep {
+            answer["lockstep"] = true.into();
+            (Clock::Manual(self.told), init.seed.unwrap_or(0))
+        } else {
+            (Clock::real(Time::ZERO), entropy())
+        };
+        outside.say(runner, &answer.to_string())?;
+
+        let mut rng = Rng::new(seed);
+        let choices = Choices::Random(Key::new(rng.next_u64()), 0);
+        let host = Host::start(Context::boot(outside.me, count, disk, choices), clock, rng);
+        let slowdown = outside.demo.as_ref().map_or(1, |demo| demo.slowdown);
+        self.node = Some(EventLoop::start(host, slowdown, outside)?);
+
+        Ok(())
     }
 
     fn request(&mut self, envelope: &Envelope<'_>, head: &Head<'_>) -> io::Result<()> {
-        let (Some(msg_id), Some(node), Some(cx)) = (head.msg_id, &self.node, &self.cx) else {
+        let (Some(msg_id), Some(EventLoop { host, .. })) = (head.msg_id, &self.node) else {
             return writeln!(
                 io::stderr(),
                 "no client is waiting for a response to {}",
                 envelope.body.get()
             );
         };
-        let state = || Printed::default().showing(node, &cx.disk, []);
-        if let Some(mut body) = self.demo.as_mut().and_then(|it| it.respond(&head.kind, &state)) {
+
+        let state = || Printed::default().showing(host.node(), &host.context().disk, []);
+        let demo = self.outside.demo.as_mut();
+        if let Some(mut body) = demo.and_then(|demo| demo.respond(&head.kind, &state)) {
             body["in_reply_to"] = msg_id.into();
-            return self.say(&envelope.src, &body.to_string());
+            return self.outside.say(&envelope.src, &body.to_string());
         }
+
         let request: Request<N> = match self.read_request(envelope.body.get()) {
             Ok(request) => request,
             Err(error) => {
@@ -319,21 +296,22 @@ where
                 let text = format!("invalid {} request: {why}; try {example}", N::Api::NAME);
                 let body =
                     json!({"type": "error", "in_reply_to": msg_id, "code": code, "text": text});
-                return self.say(&envelope.src, &body.to_string());
+                return self.outside.say(&envelope.src, &body.to_string());
             }
         };
-        let sequence = self.requests;
-        self.requests += 1;
+
         let client = envelope.src.strip_prefix('c').and_then(|number| number.parse().ok());
-        let id = RequestId { client: client.unwrap_or(u32::MAX), sequence };
-        self.asked.insert(id, (envelope.src.clone().into_owned(), msg_id));
-        self.step(|node, cx| node.on_request(cx, id, request))
+        let id = RequestId { client: client.unwrap_or(u32::MAX), sequence: self.requests };
+        self.requests += 1;
+        self.outside.asked.insert(id, (envelope.src.clone().into_owned(), msg_id));
+
+        self.step(Input::Request(id, request))
     }
 
     /// Parses a request. Maelstrom may number its nodes from n0, so their names are translated into
     /// ours: n1, n2, ...
     fn read_request(&self, body: &str) -> Result<Request<N>, serde_json::Error> {
-        let mut ours = NodeId::all(u16::MAX).zip(&self.names);
+        let mut ours = NodeId::all(u16::MAX).zip(&self.outside.names);
         if ours.all(|(node, name)| *name == node.to_string()) {
             return serde_json::from_str(body);
         }
@@ -341,121 +319,112 @@ where
     }
 
     fn our_name(&self, name: String) -> String {
-        match self.names.iter().position(|known| *known == name) {
+        match self.outside.names.iter().position(|known| *known == name) {
             Some(at) => NodeId(u16::try_from(at).unwrap_or(u16::MAX)).to_string(),
             None => name,
         }
     }
 
-    /// Runs a handler, if the node has started, and performs its effects.
-    fn step(&mut self, handler: impl FnOnce(&mut N, &mut Context<N>)) -> io::Result<()> {
-        self.set_clocks();
-        if let (Some(node), Some(cx)) = (&mut self.node, &mut self.cx) {
-            handler(node, cx);
-        }
-        self.perform()
-    }
-
-    fn set_clocks(&mut self) {
-        let now = self.now();
-        let wall = match self.clock {
-            Clock::Real(_) => SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
-            Clock::Virtual => now - Time::ZERO,
-        };
-        if let Some(cx) = &mut self.cx {
-            cx.wind(now, Time::ZERO + wall);
+    /// Passes an input to the node, if it has started.
+    fn step(&mut self, input: Input<N>) -> io::Result<()> {
+        match &mut self.node {
+            Some(node) => node.handle(input, &mut self.outside),
+            None => Ok(()),
         }
     }
+}
 
-    fn fire_timers(&mut self) -> io::Result<()> {
-        let now = self.now();
-        while let Some(timer) = self.timers.expire(now) {
-            self.step(|node, cx| node.on_timer(cx, timer))?;
-        }
-        Ok(())
-    }
+const fn is_in_lockstep<N: Node>(node: &EventLoop<N>) -> bool {
+    matches!(node.host.clock(), Clock::Manual(_))
+}
 
-    fn perform(&mut self) -> io::Result<()> {
-        let Some(cx) = &mut self.cx else { return Ok(()) };
-        let me = cx.id();
-        for effect in std::mem::take(cx.effects()) {
-            match effect {
-                Effect::Send { to, .. } if to != me && self.is_disconnected() => {}
-                Effect::Reached(_) if self.demo.is_some() => {}
-                Effect::Send { to, message, .. } => {
-                    let body = json!({"type": label(&message), "message": message});
-                    let to = self.names.get(to.index()).cloned().unwrap_or_else(|| to.to_string());
-                    self.say(&to, &body.to_string())?;
-                }
-                Effect::Reply { request, answer, .. } => self.answer(request, answer)?,
-                Effect::SetTimer { timer, low, high } => {
-                    let after = Duration::from_nanos(self.rng.between(low, high));
-                    let slowdown = self.demo.as_ref().map_or(1, |demo| demo.slowdown);
-                    self.timers.arm(timer, self.now() + after * slowdown);
-                }
-                Effect::CancelTimer(timer) => self.timers.cancel(&timer),
-                Effect::Sync { writes } => self.sync(writes)?,
-                Effect::Note(text) => writeln!(io::stderr(), "{text}")?,
-                Effect::Role(name) => writeln!(io::stderr(), "is now {name}")?,
-                Effect::Reached(name) => writeln!(io::stderr(), "reached: {name}")?,
-                // `Write` needs no action before its sync. `Agree` compares the values of all
-                // nodes, and a process knows only its own.
-                Effect::Write { .. } | Effect::Agree { .. } => {}
-                Effect::Violated(name) => {
-                    self.output.flush()?;
-                    return Err(io::Error::other(format!("this must always hold: {name}")));
-                }
+impl<N, O: Write> Io<N> for Outside<O>
+where
+    N: Node<Api: Workload, Disk: Stored>,
+    N::Message: Serialize,
+{
+    type Error = io::Error;
+
+    fn perform(&mut self, action: Action<'_, N>) -> io::Result<()> {
+        match action {
+            Action::Send(to, _) if to != self.me && self.is_disconnected() => Ok(()),
+            Action::Send(to, message) => {
+                let body = json!({"type": label(&message), "message": message});
+                let to = self.names.get(to.index()).cloned().unwrap_or_else(|| to.to_string());
+                self.say(&to, &body.to_string())
             }
+            Action::Reply(request, answer) => self.answer(request, answer),
+            Action::Sync(disk, writes) => self.sync(disk, writes),
+            Action::Note(text) => writeln!(io::stderr(), "{text}"),
+            Action::Role(name) => writeln!(io::stderr(), "is now {name}"),
+            Action::Reached(name) if self.demo.is_none() => {
+                writeln!(io::stderr(), "reached: {name}")
+            }
+            Action::Violated(name) => {
+                self.output.flush()?;
+                Err(io::Error::other(format!("this must always hold: {name}")))
+            }
+            Action::Reached(_) | Action::SetTimer(..) | Action::CancelTimer(_) => Ok(()),
         }
-        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.output.flush()
+    }
+}
+
+impl<O: Write> Outside<O> {
+    fn is_disconnected(&self) -> bool {
+        self.demo.as_ref().is_some_and(|demo| !demo.is_connected)
     }
 
     fn answer(
         &mut self,
         request: RequestId,
-        answer: Result<Response<N>, (ErrorCode, String)>,
+        answer: Result<impl Serialize, (ErrorCode, String)>,
     ) -> io::Result<()> {
         let Some((client, msg_id)) = self.asked.remove(&request) else {
             return writeln!(io::stderr(), "request {request:?} was already answered");
         };
+
         let mut body = match answer {
             Ok(response) => serde_json::to_value(response)?,
             Err((code, text)) => json!({"type": "error", "code": code.0, "text": text}),
         };
         body["in_reply_to"] = msg_id.into();
+
         self.say(&client, &body.to_string())
     }
 
     fn say(&mut self, to: &str, body: &str) -> io::Result<()> {
-        let me = self.cx.as_ref().map_or(NodeId(0), Context::id);
+        let me = self.names.get(self.me.index()).map_or("?", |name| name);
         let mut line = Vec::with_capacity(body.len() + 48);
-        write_line(&mut line, self.names.get(me.index()).map_or("?", |name| name), to, body);
+        write_line(&mut line, me, to, body);
+
         self.output.write_all(&line)
     }
 
-    fn file(&self, node: NodeId) -> Option<PathBuf> {
-        let name = self.names.get(node.index());
-        Some(self.folder.as_ref()?.join(format!("{}.disk", name?)))
+    fn file(&self) -> Option<PathBuf> {
+        let name = self.names.get(self.me.index())?;
+        Some(self.folder.as_ref()?.join(format!("{name}.disk")))
     }
 
     /// Makes the oldest `writes` unsynced writes durable. A new file replaces the old one in one
     /// step.
-    fn sync(&mut self, writes: u32) -> io::Result<()> {
-        let file = self.cx.as_ref().and_then(|cx| self.file(cx.id()));
-        let Some(cx) = &mut self.cx else { return Ok(()) };
-        if let Some(file) = file {
-            // The disk as a crash after this sync would leave it: later writes are not durable yet.
-            let mut durable = cx.disk.clone();
-            durable.crash(writes, false);
-            let fresh = file.with_extension("new");
-            let mut out = File::create(&fresh)?;
-            out.write_all(&durable.save())?;
-            out.sync_all()?;
-            fs::rename(&fresh, &file)?;
-            File::open(file.parent().unwrap_or(Path::new(".")))?.sync_all()?;
-        }
-        cx.disk.sync(writes);
-        Ok(())
+    fn sync(&self, disk: &impl Stored, writes: u32) -> io::Result<()> {
+        let Some(file) = self.file() else { return Ok(()) };
+
+        // The disk as a crash after this sync would leave it: later writes are not durable yet.
+        let mut durable = disk.clone();
+        durable.crash(writes, false);
+
+        let fresh = file.with_extension("new");
+        let mut out = File::create(&fresh)?;
+        out.write_all(&durable.save())?;
+        out.sync_all()?;
+        fs::rename(&fresh, &file)?;
+
+        File::open(file.parent().unwrap_or(Path::new(".")))?.sync_all()
     }
 }
 
@@ -468,9 +437,7 @@ fn label(message: &impl std::fmt::Debug) -> String {
 
 /// A seed that differs from process to process.
 fn entropy() -> u64 {
-    let nanos = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_nanos());
-    let key = Key::new(u64::try_from(nanos & u128::from(u64::MAX)).unwrap_or(0));
-    key.derive(u64::from(std::process::id())).at(0)
+    Key::new(wall_clock().as_nanos()).derive(u64::from(std::process::id())).at(0)
 }
 
 #[cfg(test)]

@@ -25,7 +25,6 @@ pub mod lockstep;
 pub mod protocol;
 pub mod router;
 pub mod service;
-mod timers;
 
 pub use answer::read as read_answer;
 pub use host::{
@@ -34,4 +33,3 @@ pub use host::{
 };
 pub use lockstep::Lockstep;
 pub use splitbrain_term::Interrupt;
-pub use timers::Timers;

@@ -96,7 +96,7 @@ fn spawn_node(
     let failure = Arc::new(OnceLock::new());
     let slot = Arc::clone(&failure);
     std::thread::spawn(move || {
-        let result = caught(|| gateway(connections));
+        let result = caught(move || gateway(&connections));
         if let Err(error) = result.unwrap_or_else(|panic| Err(anyhow!("panicked: {panic}"))) {
             _ = slot.set(NodeFailure(format!(
                 "your gateway {error}\nTo debug it in the simulator, run: splitbrain check {exercise}"

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use splitbrain_core::{Choices, Context, Disk as _, Key, Node as _, Rng, Time};
-use splitbrain_maelstrom::Timers;
+use splitbrain_core::real_time::Timers;
 
 use super::Server;
 use crate::client::About;

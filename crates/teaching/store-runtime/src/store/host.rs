@@ -10,15 +10,17 @@
 mod clients;
 mod place;
 
+use std::convert::Infallible;
 use std::io;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::encoding::{decode, encode};
+use splitbrain_core::real_time::{self, Clock, Input, wall_clock};
 use splitbrain_core::workload::store::{Request, Response, Store};
 use splitbrain_core::{
-    Change, Choices, Context, Disk, Effect, ErrorCode, Key, Node, NodeId, RequestId, Rng, Time, Wal,
+    Change, Choices, Context, Disk, ErrorCode, Key, Node, NodeId, RequestId, Wal,
 };
 
 use clients::Clients;
@@ -51,15 +53,11 @@ pub enum Action<Timer> {
 /// Its methods panic if the node panics, if a `cx.always` assertion fails, or if a message or disk
 /// write does not round-trip through serde.
 pub struct Host<N: Node> {
-    node: N,
-    cx: Context<N>,
+    host: real_time::Host<N>,
     /// The node's identity, as it is recorded in the log.
     owner: String,
     clients: Clients,
     role: &'static str,
-    rng: Rng,
-    /// `cx.now()` starts at the wall-clock time, so that it keeps advancing across restarts.
-    started: (Instant, Time),
 }
 
 /// A log record.
@@ -83,7 +81,6 @@ where
     ///
     /// # Errors
     /// If the records were written with a different node ID, initial membership or disk type.
-    #[expect(clippy::disallowed_methods, reason = "a real server has real clocks")]
     pub fn start(place: &Place, records: &[Vec<u8>]) -> io::Result<(Self, Vec<Action<N::Timer>>)> {
         let (mut disk, mut used, owner) = (Wal::default(), 0, place.to_string());
         let unfit =
@@ -98,17 +95,19 @@ where
                 Record::Disk(change) => disk.redo(change),
             }
         }
-        let started = (Instant::now(), wall());
-        let key = Key::new(started.1.as_nanos()).derive(place.id.0.into());
+
+        // `cx.now()` starts at the wall-clock time, so that it keeps advancing across restarts.
+        let now = wall_clock();
+        let key = Key::new(now.as_nanos()).derive(place.id.0.into());
         let mut cx = Context::boot(place.id, place.machines, disk, Choices::Random(key, 0));
         cx.deploy(place.layout().into());
-        cx.wind(started.1, started.1);
+
         let first = records.is_empty().then(|| Self::sync(&Record::Owner(owner.clone())));
-        let (node, clients) = (N::start(&mut cx), Clients::new(place.id, used));
-        let rng = key.derive(0).rng();
-        let mut host = Self { node, cx, owner, clients, role: "", rng, started };
-        let actions = host.actions(first);
-        Ok((host, actions))
+        let host = real_time::Host::start(cx, Clock::real(now), key.derive(0).rng());
+        let mut started = Self { host, owner, clients: Clients::new(place.id, used), role: "" };
+        let actions = started.actions(first);
+
+        Ok((started, actions))
     }
 
     /// Passes a request to the node, and returns its cluster-wide unique ID. The reply may be among
@@ -116,8 +115,7 @@ where
     pub fn on_request(&mut self, request: Request) -> (RequestId, Vec<Action<N::Timer>>) {
         let reserved = self.clients.reserve().map(|count| Self::sync(&Record::Clients(count)));
         let id = self.clients.begin();
-        self.wind();
-        self.node.on_request(&mut self.cx, id, request);
+        self.host.handle(Input::Request(id, request));
         (id, self.actions(reserved))
     }
 
@@ -131,69 +129,64 @@ where
     /// # Errors
     /// If the bytes are not a valid message or the sender is unknown. The node is left unchanged.
     pub fn on_message(&mut self, from: NodeId, bytes: &[u8]) -> io::Result<Vec<Action<N::Timer>>> {
-        if from.index() >= self.cx.node_count() {
+        if from.index() >= self.host.context().node_count() {
             return Err(invalid(format!("{from} is not a machine in this cluster")));
         }
         let message = decode(bytes)
             .map_err(|why| invalid(format!("{from} sent an invalid message: {why}")))?;
-        self.wind();
-        self.node.on_message(&mut self.cx, from, message);
+        self.host.handle(Input::Message(from, message));
         Ok(self.actions(None))
     }
 
     /// Tells the node that a timer has expired.
     pub fn on_timer(&mut self, timer: N::Timer) -> Vec<Action<N::Timer>> {
-        self.wind();
-        self.node.on_timer(&mut self.cx, timer);
+        self.host.handle(Input::Timer(timer));
         self.actions(None)
     }
 
     /// Returns records that can replace the entire log. Perform all pending actions first.
     pub fn snapshot(&self) -> Vec<Vec<u8>> {
-        let mut synced = self.cx.disk.clone();
+        let mut synced = self.host.context().disk.clone();
         synced.crash(0, false);
         let (owner, clients) = (self.owner.clone(), self.clients.reserved);
         let all = [Record::Owner(owner), Record::Clients(clients), Record::Disk(synced.state())];
         all.iter().map(encoded).collect()
     }
 
-    fn wind(&mut self) {
-        self.cx.wind(self.started.1 + self.started.0.elapsed(), wall());
-    }
-
     fn sync(record: &Record<R, E>) -> Action<N::Timer> {
         Action::Sync(encoded(record))
     }
 
-    /// Converts the last handler's effects to actions, preceded by `first`.
+    /// Returns the last handler's actions in encoded form, preceded by `first`.
     fn actions(&mut self, first: Option<Action<N::Timer>>) -> Vec<Action<N::Timer>> {
+        use real_time::Action as Typed;
+
+        let id = self.host.context().id();
         let mut actions = Vec::from_iter(first);
-        for effect in std::mem::take(self.cx.effects()) {
-            actions.push(match effect {
-                Effect::Sync { writes } => {
-                    let change = self.cx.disk.change(writes);
-                    self.cx.disk.sync(writes);
-                    Self::sync(&Record::Disk(change))
-                }
-                Effect::Send { to, message, .. } => Action::Send(to, encoded(&message)),
-                Effect::Reply { request, answer, .. } if self.clients.end(request) => {
+
+        let Ok(()) = self.host.perform(|action| -> Result<(), Infallible> {
+            actions.push(match action {
+                Typed::Sync(disk, writes) => Self::sync(&Record::Disk(disk.change(writes))),
+                Typed::Send(to, message) => Action::Send(to, encoded(&message)),
+                Typed::Reply(request, answer) if self.clients.end(request) => {
                     Action::Reply(request, answer)
                 }
-                Effect::SetTimer { timer, low, high } => {
-                    Action::SetTimer(timer, Duration::from_nanos(self.rng.between(low, high)))
-                }
-                Effect::CancelTimer(timer) => Action::CancelTimer(timer),
-                Effect::Note(text) => Action::Print(text.into()),
-                Effect::Role(role) if role != self.role => {
+                Typed::SetTimer(timer, delay) => Action::SetTimer(timer, delay),
+                Typed::CancelTimer(timer) => Action::CancelTimer(timer),
+                Typed::Note(text) => Action::Print(text.into()),
+                Typed::Role(role) if role != self.role => {
                     self.role = role;
                     // `splitbrain chaos` looks for this wording to find the leader.
                     let verb = if role == "leader" { "is the" } else { "is now a" };
-                    Action::Print(format!("{} {verb} {role}", self.cx.id()))
+                    Action::Print(format!("{id} {verb} {role}"))
                 }
-                Effect::Violated(name) => panic!("node assertion failed: {name}"),
-                _ => continue,
+                Typed::Violated(name) => panic!("node assertion failed: {name}"),
+                Typed::Reply(..) | Typed::Role(_) | Typed::Reached(_) => return Ok(()),
             });
-        }
+
+            Ok(())
+        });
+
         actions
     }
 }
@@ -201,11 +194,6 @@ where
 fn encoded<T: Serialize + DeserializeOwned + PartialEq>(value: &T) -> Vec<u8> {
     let name = std::any::type_name::<T>();
     encode(value).unwrap_or_else(|why| panic!("a value of {name} cannot be encoded: {why}"))
-}
-
-#[expect(clippy::disallowed_methods, reason = "a real server has real clocks")]
-fn wall() -> Time {
-    Time::ZERO + SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()
 }
 
 fn invalid(why: String) -> io::Error {

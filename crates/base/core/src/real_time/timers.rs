@@ -1,6 +1,6 @@
 //! The timers of a node on a real clock.
 
-use splitbrain_core::Time;
+use crate::Time;
 
 /// Armed timers in the order in which they expire. A list is enough, because few timers are armed
 /// at a time. A tree would take the compiler extra time for each type of node.
