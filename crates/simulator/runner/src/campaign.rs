@@ -6,13 +6,15 @@
 //!             depends only on the node, the settings and the seeds. The verdict is the sum of
 //!             these files.
 //! RULES       The verdict is the same, byte for byte, however the units were distributed.
-//! READ NEXT   units.rs → tally.rs → result_file.rs → work.rs → union.rs → job.rs → worker.rs →
-//!             patience.rs
+//! READ NEXT   units.rs → tally.rs → result_file.rs → checksummed.rs → work.rs → seeds.rs →
+//!             union.rs → job.rs → worker.rs → patience.rs
 
+mod checksummed;
 mod job;
 mod patience;
 mod result_file;
 mod screen;
+pub mod seeds;
 mod tally;
 mod union;
 mod units;
@@ -42,9 +44,10 @@ use union::Union;
 use units::{SEEDS_MAX, units};
 use work::Work;
 
+pub use checksummed::{Checksummed, Format};
 pub use job::{Finish, Job, Show, run_here};
-pub use result_file::{VERDICT, other_results, parse_result, result_paths, write};
-pub use units::{Share, joined, missing};
+pub use result_file::{VERDICT, other_results, result_paths, write};
+pub use units::Share;
 pub use worker::{Queue, Taken, Tasks, Worker};
 
 /// The start of a result file's name if the campaign tests a `system.toml`.

@@ -8,7 +8,7 @@ use splitbrain_search::Progress;
 use splitbrain_term::write_err;
 
 use super::result_file::{Campaign, Named, write};
-use super::units;
+use super::seeds;
 use super::work::Work;
 use crate::error::Result;
 use crate::progress::watched;
@@ -51,7 +51,7 @@ pub(super) struct NodeJob<'a> {
 pub fn run_here(job: &dyn Job, out: &Path, shows_progress: bool) -> Result<()> {
     let left = job.units().iter().filter(|unit| !has_result(job, out, unit));
     let left: Vec<Range<u64>> = left.cloned().collect();
-    watched(shows_progress, units::count(&left), |show| {
+    watched(shows_progress, seeds::count(&left), |show| {
         job.run(&left, show, &|unit, _, text| write(&job.file(out, unit), text))
     })
 }

@@ -1,35 +1,31 @@
 //! Result files: one for each unit of a campaign.
 //!
-//! Workers are killed, disks fill up, and people copy files by hand, so each file has a checksum
-//! and is written atomically. Its name says which campaign and seeds it is for, so a directory can
-//! be sorted without reading the files. The content depends only on the node, the settings and the
-//! seeds. The elapsed time is stored next to it, and is never compared.
+//! Each file has a checksum and is written atomically. Its name says which campaign and seeds it is
+//! for, so a directory can be sorted without reading the files. The content depends only on the
+//! node, the settings and the seeds.
 
 use std::cmp::Reverse;
 use std::fs::{self, File};
-use std::io::{Read, Write as _};
+use std::io::{Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::{Fingerprint, SharedSort};
 use splitbrain_sim::Subject;
 
+use super::checksummed::Format;
 use super::tally::Tally;
 use super::units::is_unit;
 use crate::clusters::Clusters;
 use crate::error::{Context, Result, bail};
 
-const FORMAT: &str = "splitbrain-campaign";
-const VERSION: u32 = 1;
+const FORMAT: Format = Format { name: "splitbrain-campaign", version: 1, sorts_keys: false };
 /// The verdict of the campaign, in the same folder.
 pub const VERDICT: &str = "verdict.json";
 /// The folder that `mkfs` makes at the top of a volume.
 const LOST_AND_FOUND: &str = "lost+found";
-/// A result has some kilobytes.
-const BYTES_MAX: u64 = 16 << 20;
 
 /// Marks the results of a user's own program.
 const OWN: &str = "program ";
@@ -108,31 +104,13 @@ pub(super) struct Content {
 
 impl Content {
     pub(super) fn checksum(&self) -> Result<String> {
-        Ok(format!("{:016x}", Fingerprint::of(&serde_json::to_string(self)?).0))
+        FORMAT.checksum(self)
     }
 
     /// The text of the file.
     pub(super) fn to_text(&self, elapsed: Duration) -> Result<String> {
-        let whole = Whole {
-            format: FORMAT.into(),
-            version: VERSION,
-            checksum: self.checksum()?,
-            content: self,
-            elapsed_ms: u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX),
-        };
-        Ok(format!("{}\n", serde_json::to_string(&whole)?))
+        FORMAT.text(self, Some(elapsed))
     }
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Whole<C> {
-    format: String,
-    version: u32,
-    checksum: String,
-    content: C,
-    /// The time on all cores together.
-    elapsed_ms: u64,
 }
 
 /// A result file, by its name. Files are ordered by their first seed, and larger units come first.
@@ -175,49 +153,13 @@ impl Named {
     }
 
     fn content(&self) -> Result<Content> {
-        let whole: Whole<Content> = parse_result(File::open(&self.path)?, FORMAT, VERSION)?;
-        let content = whole.content;
-        if content.checksum()? != whole.checksum {
-            bail!("the file is damaged: its checksum is wrong");
-        }
+        let content: Content = FORMAT.verify(FORMAT.parse(File::open(&self.path)?)?)?;
         let is_named = content.seeds == self.seeds() && content.campaign.key() == self.key;
         if !is_named {
             bail!("the file name does not match the result that it contains");
         }
         Ok(content)
     }
-}
-
-/// Parses a result file from either kind of campaign. The caller verifies the checksum.
-///
-/// # Errors
-/// When the file is too large or damaged, or has a different format or version.
-pub fn parse_result<T: DeserializeOwned>(file: impl Read, format: &str, version: u32) -> Result<T> {
-    #[derive(Deserialize)]
-    struct Head {
-        format: String,
-        version: u32,
-    }
-    let mut text = Vec::new();
-    file.take(BYTES_MAX + 1).read_to_end(&mut text)?;
-    if text.len() as u64 > BYTES_MAX {
-        bail!("not a result file: it is larger than 16 MiB");
-    }
-    let damaged = |error: serde_json::Error| match error.is_eof() {
-        true => "the file is damaged: unexpected end of file".to_owned(),
-        false => format!("the file is damaged: {error}"),
-    };
-    let head: Head = serde_json::from_slice(&text).map_err(damaged)?;
-    if head.format != format {
-        bail!("not a result file: its format is {:?}", head.format);
-    }
-    if head.version != version {
-        bail!(
-            "the file has format version {}, but this program reads version {version}; upgrade splitbrain to read it",
-            head.version
-        );
-    }
-    Ok(serde_json::from_slice(&text).map_err(damaged)?)
 }
 
 /// Writes a file in one step, because another process may read it.

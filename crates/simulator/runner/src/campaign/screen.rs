@@ -7,11 +7,11 @@ use splitbrain_core::Validity;
 use splitbrain_search::{Report, Session};
 use splitbrain_term::text::{count, plural, span, width, wrapped};
 
-use super::union::{NODE_DIGEST, Union, told};
-use super::units;
+use super::union::{NODE_DIGEST, Union};
+use super::seeds::{self, told};
 use crate::columns::{COLUMNS, entry};
 
-/// The number of ranges that the text names.
+/// The number of conflicts that the text names.
 const RANGES: usize = 3;
 
 /// The verdict on one screen.
@@ -26,7 +26,7 @@ pub(super) fn screen(union: &Union, session: &Session, elapsed: Duration) -> Str
         program: campaign.node.clone(),
         workload: campaign.workload.clone(),
         worlds: tally.worlds,
-        wanted: units::count(&union.wanted),
+        wanted: seeds::count(&union.wanted),
         undecided: (tally.undecided, why),
         metrics: tally.metrics.clone(),
         digest: tally.digest,
@@ -37,12 +37,7 @@ pub(super) fn screen(union: &Union, session: &Session, elapsed: Duration) -> Str
 }
 
 fn without_result(union: &Union) -> String {
-    let ranges: Vec<String> = union.missing.iter().take(RANGES).map(told).collect();
-    let more = match union.missing.len().saturating_sub(RANGES) {
-        0 => String::new(),
-        more => format!(" and {}", plural(more as u64, "more range")),
-    };
-    format!("no results for the seeds {}{more}", ranges.join(", "))
+    format!("no results for the seeds {}", seeds::listed(&union.missing))
 }
 
 /// The verdict on a campaign in which clusters have failed, or results differ.

@@ -18,7 +18,7 @@ use splitbrain_core::{SharedSort, Validity};
 
 use super::result_file::{Campaign, Named};
 use super::tally::Tally;
-use super::units::{count, joined, missing};
+use super::seeds::{count, joined, missing, told};
 use crate::error::Result;
 use crate::program::Typed;
 
@@ -203,11 +203,6 @@ impl Largest {
 
 fn paths(files: &[Named]) -> Vec<PathBuf> {
     files.iter().map(|file| file.path.clone()).collect()
-}
-
-/// A range as the option `--seeds` takes it.
-pub(super) fn told(seeds: &Range<u64>) -> String {
-    format!("{}..{}", seeds.start, seeds.end)
 }
 
 #[cfg(test)]

@@ -8,7 +8,6 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
-use splitbrain_core::SharedSort;
 
 /// The maximum number of seeds in a campaign. Even an echo server needs weeks for so many.
 pub(super) const SEEDS_MAX: u64 = 10_000_000_000;
@@ -79,44 +78,6 @@ impl fmt::Display for Share {
     }
 }
 
-/// The same seeds, in order and in as few ranges as possible.
-pub fn joined(ranges: impl IntoIterator<Item = Range<u64>>) -> Vec<Range<u64>> {
-    let mut sorted: Vec<Range<u64>> = ranges.into_iter().collect();
-    sorted.shared_sort_by_key(|range| range.start);
-    let mut joined: Vec<Range<u64>> = Vec::new();
-    for range in sorted {
-        match joined.last_mut() {
-            Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
-            _ => joined.push(range),
-        }
-    }
-    joined
-}
-
-/// The wanted seeds that are missing in `found`. Both are joined.
-pub fn missing(wanted: &[Range<u64>], found: &[Range<u64>]) -> Vec<Range<u64>> {
-    let mut missing = Vec::new();
-    let mut found = found.iter().peekable();
-    for range in wanted {
-        let mut next = range.start;
-        while let Some(here) = found.next_if(|here| here.start < range.end) {
-            if next < here.start {
-                missing.push(next..here.start);
-            }
-            next = next.max(here.end);
-        }
-        if next < range.end {
-            missing.push(next..range.end);
-        }
-    }
-    missing
-}
-
-/// The number of seeds.
-pub(super) fn count(ranges: &[Range<u64>]) -> u64 {
-    ranges.iter().map(|range| range.end - range.start).sum()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -156,23 +117,5 @@ mod tests {
         for wrong in ["", "3", "3/2", "0/0", "-1/2", "a/b", "1/2/3"] {
             assert!(wrong.parse::<Share>().is_err(), "{wrong}");
         }
-    }
-
-    #[test]
-    fn missing_seeds_are_found() {
-        let check = |wanted: &str, found: &str, expected: &str| {
-            let ranges = |text: &str| -> Vec<Range<u64>> {
-                let ends = text
-                    .split_whitespace()
-                    .filter_map(|range| range.split_once(".."))
-                    .map(|(first, end)| (first.parse().unwrap(), end.parse().unwrap()));
-                ends.map(|(first, end)| first..end).collect()
-            };
-            assert_eq!(missing(&ranges(wanted), &ranges(found)), ranges(expected));
-        };
-        check("0..10", "0..10", "");
-        check("0..10", "", "0..10");
-        check("0..10 20..30", "2..4 5..7 9..10 25..40", "0..2 4..5 7..9 20..25");
-        check("5..10", "0..7", "7..10");
     }
 }

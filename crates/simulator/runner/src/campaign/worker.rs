@@ -22,8 +22,7 @@ use splitbrain_term::write_err;
 use super::job::{Job, Show, has_result};
 use super::patience::{Patience, pause};
 use super::result_file::{other_results, write};
-use super::union::told;
-use super::units;
+use super::seeds::{self, told};
 use crate::error::{Context, Result};
 use crate::progress::watched;
 
@@ -98,7 +97,7 @@ impl<'a> Worker<'a> {
     pub fn run(&self, Queue(connect): Queue, typed: &str, shows_progress: bool) -> Result<bool> {
         let address = address(typed)?;
         let mut queue = connect(&address, &self.job.queue_name())?;
-        let worlds = units::count(self.job.units());
+        let worlds = seeds::count(self.job.units());
         let ran = AtomicU64::new(0);
         let mut known = Known::default();
         match watched(shows_progress, worlds, |show| self.work(&mut *queue, &mut known, &ran, show))
@@ -107,7 +106,7 @@ impl<'a> Worker<'a> {
             worked => worked?,
         }
         let lost = known.given_up.difference(&known.done).filter_map(|name| self.unit(name));
-        let lost = units::joined(lost.cloned());
+        let lost = seeds::joined(lost.cloned());
         for seeds in lost.iter().map(told) {
             write_err(&format!(
                 "The seeds {seeds} have no result: every worker that ran them crashed or \
@@ -133,7 +132,7 @@ impl<'a> Worker<'a> {
         show: Show<'_>,
     ) -> Result<()> {
         let units = self.job.units();
-        let worlds = units::count(units);
+        let worlds = seeds::count(units);
         let per_unit = worlds.div_ceil(units.len() as u64).max(1);
         let at_once = self.job.batch_size(per_unit);
         if self.out.is_some() {

@@ -11,16 +11,13 @@ use std::path::PathBuf;
 use anyhow::Result;
 use serde_json::{Value, json};
 use splitbrain_core::{SharedSort, Validity};
-use splitbrain_runner::campaign::{joined, missing};
+use splitbrain_runner::campaign::seeds::{joined, listed, missing};
 use splitbrain_stack_model::recipe::fault::FindingKind;
 use splitbrain_stack_run::races::shards::SHARDS_MAX;
 
 use super::identity::Identity;
 use super::result_file::{self, CycleResult, Finding};
 use crate::search::{CYCLE_LENGTH, Coverage};
-
-/// The maximum number of seed ranges in a message.
-const RANGES_MAX: usize = 10;
 
 /// A set of cycles, each identified by its first seed.
 type Cycles = BTreeSet<u64>;
@@ -99,7 +96,7 @@ impl Merged {
     pub(super) fn undecided(&self) -> Vec<String> {
         let missing = Some(missing(&self.wanted, &self.tested())).filter(|it| !it.is_empty());
         let missing = missing.map(|it| {
-            format!("seeds {} have no result; resume the campaign to test them", ranges(&it))
+            format!("seeds {} have no result; resume the campaign to test them", listed(&it))
         });
         // A longer campaign has left the other shards to cycles that this one does not include.
         let shards = &self.totals.race_shards;
@@ -112,7 +109,7 @@ impl Merged {
 
     pub(super) fn warnings(&self) -> Vec<String> {
         let different = Some(self.different()).filter(|it| !it.is_empty()).map(|it| {
-            format!("seeds {} ran twice with different results, and both are included", ranges(&it))
+            format!("seeds {} ran twice with different results, and both are included", listed(&it))
         });
         different.into_iter().chain(self.messages(&self.totals.warnings)).collect()
     }
@@ -177,7 +174,7 @@ impl Merged {
         sorted.shared_sort_by_key(|it| std::cmp::Reverse(it.1.len()));
         let texts = sorted.into_iter().map(|(text, cycles)| match cycles.len() {
             count if count == total => text.clone(),
-            1 => format!("{text} (only in seeds {})", ranges(&seeds_of(cycles))),
+            1 => format!("{text} (only in seeds {})", listed(&seeds_of(cycles))),
             count => format!("{text} (in {count} of {total} cycles)"),
         });
         texts.collect()
@@ -221,15 +218,6 @@ impl Totals {
             group.first = std::cmp::min_by_key(known.first, group.first, rank);
         }
         self.groups.insert(key, group);
-    }
-}
-
-pub(super) fn ranges(seeds: &[Range<u64>]) -> String {
-    let text = Vec::from_iter(seeds.iter().take(RANGES_MAX).map(|it| format!("{it:?}"))).join(", ");
-    match seeds.len() {
-        0 => "none".into(),
-        1..=RANGES_MAX => text,
-        _ => format!("{text} and others"),
     }
 }
 

@@ -7,13 +7,14 @@ use std::path::Path;
 
 use anyhow::Result;
 use serde_json::json;
+use splitbrain_runner::campaign::seeds;
 use splitbrain_core::Validity;
 use splitbrain_search::Session;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_run::output::{write_err, write_file, write_json, write_json_out, write_out};
 use splitbrain_term::text::{plural, shown, wrapped};
 
-use super::merged::{Merged, ranges};
+use super::merged::Merged;
 use super::result_file::Outcome;
 use crate::evidence::findings::describe;
 use crate::report::{COLUMNS, RECIPE, STORY, labelled, new_run, replay_label};
@@ -74,7 +75,7 @@ fn summary(merged: &Merged, findings: &[String]) -> String {
     };
     let coverage = merged.coverage();
     text += &findings.concat();
-    text += &row("seeds", &ranges(&merged.tested()));
+    text += &row("seeds", &seeds::listed(&merged.tested()));
     text += &row("fault points", &format!("{} of {} covered", coverage.covered, coverage.total));
     for (label, messages) in [
         ("inconclusive", merged.undecided()),

@@ -8,18 +8,17 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use splitbrain_runner::campaign::parse_result;
+use serde_json::Value;
+use splitbrain_runner::campaign::Format;
 use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
 use splitbrain_stack_model::recipe::migrate;
 use splitbrain_term::text::shown;
 
-use super::identity::{Identity, hash};
+use super::identity::Identity;
 use super::request::whole_cycles;
 use crate::search::CYCLE_LENGTH;
 
-const FORMAT: &str = "splitbrain-system-campaign";
-const VERSION: u32 = 1;
+const FORMAT: Format = Format { name: "splitbrain-system-campaign", version: 1, sorts_keys: true };
 const DAMAGED: &str = "the file is damaged";
 
 #[derive(Serialize, Deserialize)]
@@ -73,14 +72,11 @@ impl Finding {
 
 impl CycleResult {
     pub(super) fn checksum(&self) -> Result<String> {
-        Ok(checksum(serde_json::to_value(self)?))
+        Ok(FORMAT.checksum(self)?)
     }
 
     pub(super) fn text(&self) -> Result<String> {
-        let sum = self.checksum()?;
-        let file =
-            json!({ "format": FORMAT, "version": VERSION, "checksum": sum, "content": self });
-        Ok(format!("{file}\n"))
+        Ok(FORMAT.text(self, None)?)
     }
 
     fn validate(&self) -> Result<()> {
@@ -123,15 +119,11 @@ pub(super) fn read(path: &Path, expected: Option<&Identity>) -> Result<CycleResu
 }
 
 fn parse(file: impl Read) -> Result<CycleResult> {
-    let file: Value = parse_result(file, FORMAT, VERSION)?;
-    let result = CycleResult::deserialize(&file["content"]).context(DAMAGED)?;
+    // The checksum covers the stored JSON, which an earlier version may have written differently.
+    let file = FORMAT.parse::<Value>(file)?;
+    let result = CycleResult::deserialize(file.unverified()).context(DAMAGED)?;
     result.validate().context(DAMAGED)?;
-    let sum = checksum(file["content"].clone());
-    ensure!(file["checksum"] == sum, "{DAMAGED}: its checksum is wrong");
-    Ok(result)
-}
+    FORMAT.verify(file)?;
 
-fn checksum(mut content: Value) -> String {
-    content.sort_all_objects();
-    hash(&content.to_string())
+    Ok(result)
 }
