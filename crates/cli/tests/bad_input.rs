@@ -66,7 +66,10 @@ fn help_shows_both_forms_unless_the_subject_is_named() {
         let positions = |text: &str| ["--short-runs", "--nodes <N>"].map(|it| text.find(it));
         let both = help(&[command, "--help"]);
 
-        assert!(matches!(positions(&both), [Some(first), Some(second)] if first < second), "{both}");
+        assert!(
+            matches!(positions(&both), [Some(first), Some(second)] if first < second),
+            "{both}"
+        );
         assert_eq!(help(&["help", command]), both);
         assert!(matches!(positions(&help(&["help", command, "system.toml"])), [Some(_), None]));
         assert!(matches!(positions(&help(&["help", command, node])), [None, Some(_)]));

@@ -205,7 +205,9 @@ mod tests {
         assert_eq!(error("cut"), format!("partition is not supported by the engine{listing}"));
         assert_eq!(
             error("disk-full"),
-            format!("disk-full is not supported by the engine{listing}\n  the closest fault is disk")
+            format!(
+                "disk-full is not supported by the engine{listing}\n  the closest fault is disk"
+            )
         );
         assert!(error("lie").ends_with("disk\n  try the other one"));
     }

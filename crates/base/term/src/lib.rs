@@ -18,7 +18,7 @@ mod size;
 pub use file::{decode, decode_lossy, read_file};
 #[cfg(feature = "tty")]
 pub use interrupt::Interrupt;
-pub use splitbrain_core::nearest;
 pub use output::{CLEAR_LINE, clear_status, show_status, write_err, write_out};
 #[cfg(feature = "tty")]
 pub use size::{terminal_columns, terminal_rows};
+pub use splitbrain_core::nearest;

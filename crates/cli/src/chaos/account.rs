@@ -34,7 +34,8 @@ pub(super) fn of(
     }
     for effect in run.effects.iter().filter(|effect| effect.hit > 0) {
         let kind = Trouble::ALL.into_iter().find(|kind| kind.name() == effect.kind);
-        let given = subject.injected.iter().filter(|it| kind.is_some_and(|kind| is_of(kind, &it.fault)));
+        let given =
+            subject.injected.iter().filter(|it| kind.is_some_and(|kind| is_of(kind, &it.fault)));
         if let missed @ 1.. = (given.count() as u64).saturating_sub(effect.hit) {
             let what = format!("{missed} of the --inject faults");
             account.miss(

@@ -107,8 +107,10 @@ pub(crate) enum Stack {
     /// Test the services in a system.toml with many seeds, on one or more machines
     #[command(name = "campaign system.toml", hide = true)]
     #[command(override_usage = "splitbrain campaign [OPTIONS] <FILE.toml>")]
-    #[command(after_help = "Examples:\n  splitbrain campaign system.toml --runs 1200 --out results\n  \
-                            splitbrain campaign system.toml --runs 1200 --part 3/10 --out results")]
+    #[command(
+        after_help = "Examples:\n  splitbrain campaign system.toml --runs 1200 --out results\n  \
+                            splitbrain campaign system.toml --runs 1200 --part 3/10 --out results"
+    )]
     Campaign(Campaign),
 }
 

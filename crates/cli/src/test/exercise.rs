@@ -10,10 +10,10 @@
 
 use anyhow::{Result, anyhow};
 use splitbrain_checkers::Judge;
-use splitbrain_maelstrom::host::FAULT_KINDS;
-use splitbrain_core::{Ratio};
+use splitbrain_core::Ratio;
 use splitbrain_course::folder::Folder;
 use splitbrain_machine::Simulated;
+use splitbrain_maelstrom::host::FAULT_KINDS;
 use splitbrain_maelstrom::{HostError, Lockstep, TestRun};
 use splitbrain_runner::{SHRINK_OF_PROCESSES, watched};
 use splitbrain_search::grade::{Examinee, Grader, Learner};

@@ -27,8 +27,8 @@ use serde_json::json;
 use splitbrain_core::real_time::{Action, Clock, EventLoop, Host, Input, Io, wall_clock};
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{
-    Choices, Context, Disk, ErrorCode, Key, Node, NodeId, Printed, Request, RequestId,
-    Rng, Time, Wal, ms,
+    Choices, Context, Disk, ErrorCode, Key, Node, NodeId, Printed, Request, RequestId, Rng, Time,
+    Wal, ms,
 };
 
 use crate::protocol::{Envelope, Head, Init, first_request, renamed, shown, write_line};

@@ -57,11 +57,11 @@ use splitbrain_maelstrom::host::Traceback;
 use splitbrain_term::Interrupt;
 
 pub use action::Action;
+pub use inject::parse_injection;
 pub use logs::Log;
 pub use orders::Ordered;
 pub use plan::{Trouble, draw_faults, draw_power_cuts};
 pub use program::Program;
-pub use inject::parse_injection;
 pub use script::Order;
 
 use splitbrain_process::{Ports, Signal};

@@ -20,8 +20,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use splitbrain_core::{Context, Effect, NodeId, Rng, Time};
 use splitbrain_core::real_time::Timers;
+use splitbrain_core::{Context, Effect, NodeId, Rng, Time};
 use splitbrain_term::Interrupt;
 
 use crate::client::{About, Client, SharedCursors};

@@ -60,8 +60,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use splitbrain_core::fault_names::FaultName;
 use splitbrain_core::NodeId;
+use splitbrain_core::fault_names::FaultName;
 
 use crate::model::{CLIENTS_MAX, NODES_MAX};
 use crate::state::StepKind;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use splitbrain_core::ms;
 use splitbrain_core::quantity::Span;
 use splitbrain_core::remark::NOT_TESTED;
-use splitbrain_core::{ms, };
 use splitbrain_search::{Budget, CampaignOptions, Plan, Session};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Deployed, Subject, Variety, run_unjudged};
@@ -33,8 +33,12 @@ pub const USAGE: Usage = Usage {
         deploying::OPTIONS,
         &[deploying::SWEEP],
         &[
-            Opt::value("for", "TIME", "Keep starting new runs for this long, such as 30s, 10m or 8h")
-                .excluding(&["runs", "seeds", "seed", "sweep"]),
+            Opt::value(
+                "for",
+                "TIME",
+                "Keep starting new runs for this long, such as 30s, 10m or 8h",
+            )
+            .excluding(&["runs", "seeds", "seed", "sweep"]),
             Opt::value("shrink", "RUNS", "Maximum number of runs for shrinking [default: 5000]"),
             Opt::flag(
                 "coverage",

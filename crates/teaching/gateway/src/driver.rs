@@ -12,9 +12,7 @@ use anyhow::{Context as _, Result, bail};
 use splitbrain_core::place::Layout;
 use splitbrain_core::real_time::{Action, Clock, EventLoop, Host, Input, Io, wall_clock};
 use splitbrain_core::workload::service::{Backend, Message, Request, Service};
-use splitbrain_core::{
-    Choices, Context, Given as _, Key, Node, NodeId, RequestId, Time,
-};
+use splitbrain_core::{Choices, Context, Given as _, Key, Node, NodeId, RequestId, Time};
 use tokio::runtime::Handle;
 
 use crate::exchanges::{Client, Exchanges};
@@ -83,10 +81,8 @@ fn start<N: Node>(backends: usize) -> Result<Host<N>> {
     let key = Key::new(wall_clock().as_nanos());
     let mut cx = Context::boot(GATEWAY, nodes, N::Disk::default(), Choices::Random(key, 0));
 
-    let parts = vec![
-        (Backend::BESIDE.into(), vec![GATEWAY]),
-        (Backend::PART.into(), cx.peers().collect()),
-    ];
+    let parts =
+        vec![(Backend::BESIDE.into(), vec![GATEWAY]), (Backend::PART.into(), cx.peers().collect())];
     cx.deploy(Arc::new(Layout { parts, ..Layout::default() }));
 
     Ok(Host::start(cx, Clock::real(Time::ZERO), key.derive(0).rng()))

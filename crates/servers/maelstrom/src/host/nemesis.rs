@@ -21,7 +21,10 @@ pub const FAULT_KINDS: Engine<FaultKind> = Engine {
     title: "'splitbrain test'",
     kinds: &[FaultKind::Partition, FaultKind::Crash, FaultKind::Pause],
     name_of: FaultKind::fault_name,
-    elsewhere: Some((&FaultKind::EVERY, "to inject it, run 'splitbrain sim ./PROGRAM -w WORKLOAD'")),
+    elsewhere: Some((
+        &FaultKind::EVERY,
+        "to inject it, run 'splitbrain sim ./PROGRAM -w WORKLOAD'",
+    )),
 };
 
 /// Draws the faults of a test, in the order in which they begin.

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::str::FromStr;
 use std::time::Duration;
 
-use splitbrain_core::{
-    NodeId, quantity,
-};
+use splitbrain_core::{NodeId, quantity};
 
 /// The largest number of seconds in a setting.
 const SECONDS_MAX: u64 = 100_000;

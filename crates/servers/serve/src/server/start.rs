@@ -13,8 +13,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use splitbrain_core::{Choices, Context, Disk as _, Key, Node as _, Rng, Time};
 use splitbrain_core::real_time::Timers;
+use splitbrain_core::{Choices, Context, Disk as _, Key, Node as _, Rng, Time};
 
 use super::Server;
 use crate::client::About;

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_machine::SavedBy;
 use splitbrain_core::fault_names::{Engine, FaultName};
+use splitbrain_machine::SavedBy;
 
 use crate::ids::{FaultId, PointId, ProgramId};
 use crate::recipe::observers::Observers;

@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 use std::fs::{self, File};
-use std::io::{Write as _};
+use std::io::Write as _;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

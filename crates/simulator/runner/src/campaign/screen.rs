@@ -7,8 +7,8 @@ use splitbrain_core::Validity;
 use splitbrain_search::{Report, Session};
 use splitbrain_term::text::{count, plural, span, width, wrapped};
 
-use super::union::{NODE_DIGEST, Union};
 use super::seeds::{self, told};
+use super::union::{NODE_DIGEST, Union};
 use crate::columns::{COLUMNS, entry};
 
 /// The number of conflicts that the text names.

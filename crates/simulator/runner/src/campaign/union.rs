@@ -17,8 +17,8 @@ use serde_json::{Value, json};
 use splitbrain_core::{SharedSort, Validity};
 
 use super::result_file::{Campaign, Named};
-use super::tally::Tally;
 use super::seeds::{count, joined, missing, told};
+use super::tally::Tally;
 use crate::error::Result;
 use crate::program::Typed;
 

@@ -8,7 +8,6 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
-
 /// The maximum number of seeds in a campaign. Even an echo server needs weeks for so many.
 pub(super) const SEEDS_MAX: u64 = 10_000_000_000;
 

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use serde_json::json;
-use splitbrain_runner::campaign::seeds;
 use splitbrain_core::Validity;
+use splitbrain_runner::campaign::seeds;
 use splitbrain_search::Session;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_run::output::{write_err, write_file, write_json, write_json_out, write_out};
