@@ -16,6 +16,7 @@ pub struct Cases {
 }
 
 impl Cases {
+    /// No cases yet, for the finding with this ID.
     pub const fn new(id: &'static str) -> Self {
         Self { id, findings: Vec::new(), more: 0 }
     }

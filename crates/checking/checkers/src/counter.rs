@@ -50,8 +50,11 @@ impl Judge for PnCounter {
 
 /// An operation on a counter.
 pub enum Access {
+    /// An add of this amount.
     Add(i128),
+    /// A read that returned this value.
     Read(i128),
+    /// Anything else, such as a read without a response.
     Other,
 }
 
@@ -59,10 +62,13 @@ pub enum Access {
 pub struct Step {
     /// The index of the operation in the history.
     pub operation: usize,
+    /// What it did.
     pub access: Access,
     /// Its positions in the order of all requests and responses.
     pub invoked: u32,
+    /// `None` if it never completed.
     pub completed: Option<u32>,
+    /// How it ended.
     pub end: End,
     /// Whether the operation belongs to the last phase.
     pub last: bool,

@@ -89,6 +89,7 @@ pub struct Builder {
 }
 
 impl Builder {
+    /// A graph of this many transactions, without edges.
     pub fn new(transactions: usize) -> Self {
         let transactions = number(transactions);
         Self { transactions, nodes: transactions, edges: Vec::new() }

@@ -21,7 +21,9 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{History, Operation, Outcome, ProcessId};
 
+/// The name of the format, in a file's header.
 pub const FORMAT: &str = "splitbrain-history";
+/// The version of the format.
 pub const VERSION: u32 = 1;
 
 /// The first line of a file.

@@ -135,6 +135,7 @@ fn search_undecided<S: Spec>(spec: &S, entries: &[Entry<S::Call>], budget: Budge
 /// The longest order that is possible in a history that is not linearizable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stuck<State> {
+    /// The operations that could be ordered.
     pub order: Vec<Placed>,
     /// The state at the end of the order.
     pub state: State,
@@ -144,7 +145,9 @@ pub struct Stuck<State> {
 
 /// The result of a search. If the search was recorded, the result also has an order.
 pub struct Explored<State> {
+    /// Whether the history is linearizable.
     pub answer: Answer,
+    /// The number of configurations that the search visited.
     pub configurations: u64,
     /// If recorded and linearizable: an order of all operations that returned, and of some others.
     pub order: Vec<Placed>,

@@ -50,8 +50,11 @@ impl Judge for GSet {
 
 /// An operation on a set.
 pub enum Access<'a> {
+    /// An add of this element.
     Add(u64),
+    /// A read that returned these elements.
     Read(&'a [u64]),
+    /// Anything else, such as a read without a response.
     Other,
 }
 
@@ -59,9 +62,13 @@ pub enum Access<'a> {
 pub struct Step<'a> {
     /// The index of the operation in the history.
     pub operation: usize,
+    /// What it did.
     pub access: Access<'a>,
+    /// When it was requested.
     pub invoked: Stamp,
+    /// When it completed, if it did.
     pub completed: Option<Stamp>,
+    /// How it ended.
     pub end: End,
     /// Whether the operation belongs to the last phase.
     pub last: bool,

@@ -13,7 +13,9 @@ pub struct Cut {
 /// returned in the prefix may take effect at any later time, or never.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Span {
+    /// The position of the request.
     pub invoked: i64,
+    /// The position of the return, or [`NEVER`].
     pub returned: i64,
 }
 
@@ -21,6 +23,7 @@ pub struct Span {
 pub const NEVER: i64 = i64::MAX;
 
 impl Span {
+    /// Whether the operation returned within the prefix.
     pub const fn has_returned(self) -> bool {
         self.returned != NEVER
     }

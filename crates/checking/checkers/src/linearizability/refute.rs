@@ -17,7 +17,9 @@ use crate::table::Table;
 /// The request or the response of an entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Event {
+    /// The request of the entry with this index.
     Request(usize),
+    /// The response of the entry with this index.
     Response(usize),
 }
 
@@ -41,6 +43,7 @@ pub type Content = Option<u64>;
 /// What a call does to one cell. A call has at most one touch for each cell.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Touch {
+    /// The number of the cell.
     pub cell: u64,
     /// The contents before the call, if the call shows them.
     pub found: Option<Content>,
@@ -114,6 +117,7 @@ struct Pending {
 }
 
 impl<'a> Cells<'a> {
+    /// Cells that begin with their `initial` contents.
     pub fn new(initial: &'a dyn Fn(u64) -> Content, describe: Describe) -> Self {
         let (sources, latest) = (Table::default(), Table::default());
         Self { initial, describe, sources, latest, pending: BTreeMap::new() }

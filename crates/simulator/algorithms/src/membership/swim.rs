@@ -210,6 +210,7 @@ impl Host for Swim {
 
 /// The handlers that a [`Host`] delegates to.
 impl Swim {
+    /// Starts this member, at its first boot and after every crash.
     pub fn join(cx: &mut Context<impl Host>) -> Self {
         let alive = |incarnation| Claim { incarnation, state: State::Alive };
         let mut node = Self {
@@ -224,6 +225,7 @@ impl Swim {
         node
     }
 
+    /// Handles a message from another member.
     pub fn receive(&mut self, cx: &mut Context<impl Host>, from: NodeId, message: Message) {
         for (member, claim) in message.claims {
             self.on_claim(cx, member, claim);
@@ -239,6 +241,7 @@ impl Swim {
         }
     }
 
+    /// Handles one of the protocol's timers.
     pub fn expire(&mut self, cx: &mut Context<impl Host>, timer: &Timer) {
         match *timer {
             Timer::Period => self.on_period(cx),

@@ -19,12 +19,14 @@ use crate::linearizability::cut::Span;
 /// An operation, with its block and its level in the block, which are known beforehand.
 #[derive(Clone, Copy, Debug)]
 pub struct Ranked {
+    /// The index of its entry.
     pub entry: usize,
     /// The number of its block.
     pub block: u32,
     /// Its level in the block. Operations of a lower level come before it. Operations of the same
     /// level may come before or after it.
     pub level: u32,
+    /// When it ran.
     pub span: Span,
 }
 
