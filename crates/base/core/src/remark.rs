@@ -33,7 +33,7 @@ pub const ASSUMED: &str = "assumed";
 pub const ADVICE: &str = "advice";
 /// A likely mistake in the history or the options.
 pub const HINT: &str = "hint";
-/// An order of the operations that explains the history.
+/// Whether the order of the lines and that of the timestamps agree.
 pub const ORDER: &str = "order";
 /// What the checker would find without an assumption.
 pub const OTHERWISE: &str = "otherwise";

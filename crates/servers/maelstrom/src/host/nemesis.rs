@@ -14,7 +14,7 @@ use splitbrain_core::{
     Cut, CutMode, DiskLoss, Fault, FaultKind, Injection, Key, Moment, NodeId, Rng, Target, Time,
 };
 
-use super::{HostError, TestOptions};
+use super::{HostError, TestOptions, Victims};
 
 /// The faults that a Maelstrom program can get in a test.
 pub const FAULT_KINDS: Engine<FaultKind> = Engine {
@@ -125,7 +125,6 @@ fn cut(nodes: u16, rng: &mut Rng) -> Option<Cut> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::host::Victims;
 
     #[test]
     fn faults_begin_and_end_within_the_time_limit() {

@@ -7,6 +7,8 @@ use crate::style::{COLUMNS, Ink, Line, Style, write};
 
 /// The width of the names and the scales, left of the axis: usually, and at most.
 const GUTTER: (usize, usize) = (19, 27);
+/// The greatest height of a chart.
+const LINES: usize = 12;
 /// With more panels, none is high enough to be read.
 const PANELS_MAX: usize = 3;
 /// The maximum number of lines for the faults.

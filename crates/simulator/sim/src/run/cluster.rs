@@ -51,8 +51,11 @@ pub enum Input {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Signal {
+    /// Its connection to this peer has broken.
     Disconnected(NodeId),
+    /// It is connected to this peer again.
     Reconnected(NodeId),
+    /// A sync in the background has finished.
     Synced,
 }
 
