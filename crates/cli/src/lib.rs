@@ -231,6 +231,9 @@ fn run(cli: Cli) -> Result<u8> {
             replay::replay(words.0, consent, system, incident)
         }
         Some(Command::System(options)) => whole!(stack::test(&options), options),
+        Some(Command::Shift(command @ course::ShiftCommand::Watch(_))) if course::in_lab() => {
+            whole!(course::run_shift_command(command, beside), command)
+        }
         Some(Command::Shift(command)) => course::run_shift_command(command, beside),
         Some(Command::View(options)) => histories::view(&options),
         Some(Command::Explain { id }) => explain(id.as_deref()),

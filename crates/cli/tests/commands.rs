@@ -8,6 +8,7 @@ mod lab_path;
 mod lab_portfolio;
 mod lab_proxy;
 mod lab_servers;
+mod lab_upgrade;
 mod lockstep;
 mod nodes;
 mod what_if;

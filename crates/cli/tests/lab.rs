@@ -175,25 +175,6 @@ fn no_file_of_the_learner_is_lost_by_an_adoption_or_an_update() {
 }
 
 #[test]
-fn the_instructions_follow_the_edition_of_the_learners_store() {
-    let lab = Lab::new("lab-of-editions");
-    let archive = include_str!("../../../course/legacy/store.txt").split("==> solution/");
-    let sources = archive.filter_map(|section| section.split_once(" <==\n"));
-    for (file, text) in sources.filter(|(file, _)| file.starts_with("src/node")) {
-        lab.write(&format!("store/{file}"), text);
-    }
-    for (command, name) in [
-        ("load --interface", "is_trial"),
-        ("one-group", "is_pre_vote"),
-        ("one-group --undo", "is_trial"),
-    ] {
-        lab.says(&format!("adopt {command}"), 0, "");
-        assert!(lab.read("store/src/node/raft/election.rs").contains(name), "{command}");
-        assert!(lab.read("store/stages/one-group.md").contains(name), "{command}");
-    }
-}
-
-#[test]
 fn the_interface_of_a_later_stage_keeps_what_the_learner_has_written() {
     let lab = Lab::new("lab-of-interfaces");
     let (raft, todo) = ("store/src/node/raft/election.rs", "// TODO store-replicas");

@@ -40,7 +40,8 @@ use splitbrain_search::Session;
 use splitbrain_search::grade::Clusters;
 use splitbrain_sim::Recipe;
 use splitbrain_sim::measures::COSTS;
-use splitbrain_term::{write_err, write_out};
+use splitbrain_term::write_out;
+use splitbrain_term::{clear_status, show_status, terminal_columns};
 
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, lessons, project};
@@ -50,7 +51,6 @@ use grading::outcome::{Outcome, Step};
 use grading::real_servers::extensions::Extension;
 use grading::rerun::Rerun;
 use lab::Lab;
-use lab::edition::Edition;
 
 pub use check::check;
 pub use dev::{Dev, dev};
@@ -58,28 +58,19 @@ pub use grade::{Grade, grade};
 pub use grading::real_servers::{Site, grade_servers};
 pub use lab::find;
 pub use lab::trust::{Code, Consent};
-#[doc(hidden)] // for the CLI
 pub use note::note;
 pub use portfolio::{DesignNote, Report, Verify, report, verify};
 pub use reset::{Reset, reset};
-#[doc(hidden)] // for the CLI
 pub use serve::http_proxy::{ProxyOptions, proxy_exercise, serve_proxy};
 pub use serve::node::served;
-#[doc(hidden)] // for the CLI
 pub use serve::proof_checker::{BLOCK_HEADERS, serve_proof_checker};
-#[doc(hidden)] // for the CLI
 pub use serve::shop::{Service, built_service, service_exercise};
 pub use serve::store::{built_store, is_store, serve_store};
-#[doc(hidden)] // for the CLI
 pub use serve::store::{store_can_change_members, store_cluster_size};
-#[doc(hidden)] // for the program and the gate
 pub use serve::tap::{TAP, pinged_program, serve_tap};
-#[doc(hidden)] // for the CLI
 pub use shift::{ShiftCommand, run_shift_command, shift_arguments};
-#[doc(hidden)] // for the CLI
 pub use shop::{IncidentReplay, is_incident, replay_incident};
 pub use store::adopt::{Adopt, adopt};
-#[doc(hidden)] // for the gate
 pub use store::carried_raft::node as carried_node;
 pub use watch::{OpenPage, watch};
 
@@ -127,21 +118,15 @@ pub fn meant_exercise(typed: &str) -> Option<&'static str> {
     lab::nearest_exercise(typed).filter(|_| in_lab())
 }
 
-/// The number of columns of the terminal; `None` if the output goes elsewhere.
-fn columns() -> Option<usize> {
-    let term = console::Term::stdout();
-    let (_, columns) = term.size_checked()?;
-    term.is_term().then(|| usize::from(columns))
-}
-
 /// The width of a page for people: that of the terminal, but not more than the usual one.
 fn page_columns() -> usize {
-    columns().unwrap_or(COLUMNS).min(COLUMNS)
+    terminal_columns().unwrap_or(COLUMNS).min(COLUMNS)
 }
 
 /// Prints a text. On a terminal, its lines are broken between words.
 fn say(text: &str) -> Result<()> {
-    let text = columns().map_or_else(|| text.to_owned(), |columns| wrap::fold(text, columns));
+    let text =
+        terminal_columns().map_or_else(|| text.to_owned(), |columns| wrap::fold(text, columns));
     Ok(write_out(&text)?)
 }
 
@@ -190,13 +175,13 @@ impl Meter {
         if self.on {
             let room = page_columns().saturating_sub(1);
             let text = wrap::first_words(&terminal_pages::step(name, step), room);
-            let _ = write_err(&format!("\r\x1b[2K{text}"));
+            show_status(&text);
         }
     }
 
     fn clear(&self) {
         if self.on {
-            let _ = write_err("\r\x1b[2K");
+            clear_status();
         }
     }
 }
@@ -255,7 +240,6 @@ pub fn build_service(system: &Path, consent: Consent) -> Result<()> {
 ///
 /// # Errors
 /// When the current folder has no such exercise, or the program fails.
-#[doc(hidden)]
 pub fn run_exercise(name: &str, words: &[String]) -> Result<()> {
     let Some((lab, folder)) = program_here(name)? else { bail!("unknown exercise {name:?}") };
     Rerun::new(&lab, folder)?.run_with(words)
@@ -335,6 +319,8 @@ pub fn explain(limit: &str) -> Option<String> {
 /// Shows the next hint for the last finding.
 pub fn hint(name: Option<&str>) -> Result<u8> {
     let mut lab = Lab::here()?;
+    store::upgrade::run_if_trusted(&mut lab)?;
+
     let folder = lab.failing(lab.named(name)?);
     let next = (lab.tried(folder).hints + 1).min(terminal_pages::HINTS);
     say(&give_hints(&mut lab, folder, 1..=next))?;
@@ -352,7 +338,7 @@ fn give_hints(lab: &mut Lab, folder: &'static Folder, numbers: RangeInclusive<us
     let _ = lab.save();
     let code = lab.snapshot(folder);
     let note = lab::starters::note(folder, code.text(&lab::paths::source(folder)), &text);
-    Edition::of(&code, folder).translate(&text) + &note
+    text + &note
 }
 
 /// The style of the texts on this terminal.

@@ -24,28 +24,23 @@
 //! `folder.rs` first, then `kind.rs`, `layout.rs`, `settings.rs`, `limits.rs`, `measured.rs`,
 //! `project.rs`, `shop.rs` and `commands.rs`.
 
-#[doc(hidden)] // for the program `splitbrain`
 pub mod commands;
-#[doc(hidden)] // for the program and the gate
 pub mod folder;
 mod incident;
-#[doc(hidden)] // for tests
 pub mod kind;
 mod language;
 mod layout;
 mod learning_path;
 mod limits;
 mod measured;
-#[doc(hidden)] // for the gate
+mod migration;
 pub mod project;
 mod settings;
-#[doc(hidden)] // for the gate
 pub mod shop;
 mod tracks;
 mod trials;
 
 pub use folder::Bug;
-#[doc(hidden)] // for the gate
 pub use measured::recorded;
 pub use settings::{Hint, Settings, SettingsError};
 

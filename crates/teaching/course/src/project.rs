@@ -111,26 +111,16 @@ impl Project {
         self.version(stage, self.steps_through(stage))
     }
 
-    /// The interface of a stage, in which so many steps of the whole project are solved.
-    ///
-    /// # Panics
-    /// If a mark is wrong. The tests of this crate check that none is.
-    pub fn version(&self, stage: usize, solved: usize) -> Files {
-        self.render(below("solution"), stage, solved)
-    }
-
     /// The number of steps up to the end of this stage.
     pub(crate) fn steps_through(&self, stage: usize) -> usize {
         self.stages[..stage].iter().map(|stage| stage.steps.len()).sum()
     }
 
-    /// Resolves the markers in these sources, and drops the files that belong to later stages.
-    pub(crate) fn render<'a>(
-        &self,
-        sources: impl Iterator<Item = (&'a str, &'a str)>,
-        stage: usize,
-        solved: usize,
-    ) -> Files {
+    /// The interface of a stage, in which so many steps of the whole project are solved.
+    ///
+    /// # Panics
+    /// If a mark is wrong. The tests of this crate check that none is.
+    pub fn version(&self, stage: usize, solved: usize) -> Files {
         let is_solved = |mark: &str| {
             let is_it = |step: &Folder| step.name.strip_prefix("store-") == Some(mark);
             self.steps().position(is_it).map(|at| at < solved)
@@ -139,7 +129,7 @@ impl Project {
             let text = at_step(text, stage, &is_solved);
             (path.into(), text.unwrap_or_else(|why| panic!("{path}: {why}")))
         };
-        sources.map(unmarked).filter(|(_, text)| !text.is_empty()).collect()
+        below("solution").map(unmarked).filter(|(_, text)| !text.is_empty()).collect()
     }
 
     fn read() -> Result<Self, String> {
@@ -175,6 +165,28 @@ impl Stage {
         let mut files = project().version(self.number, 0);
         files.retain(|file, _| self.owns(file.as_ref()));
         files
+    }
+
+    /// The stage whose interface these files are built on, among those that share a module with
+    /// this one. Returns `None` for the learner's own design.
+    pub(crate) fn base_of(&self, files: &Files) -> Option<&'static Self> {
+        let stages = project().stages.iter().filter(|other| other.shares_a_module(self));
+        let scores = stages.map(|stage| (stage, stage.similarity(files)));
+
+        let (base, score) = scores.max_by_key(|(_, score)| *score)?;
+        (score > 0).then_some(base)
+    }
+
+    /// Positive if the files have more than two thirds of its interface's lines of code.
+    fn similarity(&self, files: &Files) -> i64 {
+        let mut score = 0;
+        for (path, text) in self.interface() {
+            let own = Vec::from_iter(files.get(&path).into_iter().flat_map(|text| text.lines()));
+            for line in text.lines().filter(|line| !line.trim_start().starts_with("//")) {
+                score += if own.contains(&line) { 1 } else { -2 };
+            }
+        }
+        score
     }
 
     /// Its steps that every design must pass.
@@ -267,8 +279,13 @@ pub(crate) fn text(file: &str) -> Result<&'static str, String> {
     splitbrain_sources::text(&format!("course/{STORE}/{file}")).ok_or(format!("{file} is missing"))
 }
 
+/// The `DESIGN.md` of the `skeleton` or the `solution`.
+pub(crate) fn design_note(directory: &str) -> &'static str {
+    text(&format!("{directory}/DESIGN.md")).expect("the file is embedded")
+}
+
 /// The files below a folder of the project, by their paths in it.
-pub(crate) fn below(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+fn below(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let folder = format!("course/{STORE}/{folder}/");
     splitbrain_sources::files()
         .filter_map(move |(path, text)| Some((path.strip_prefix(&folder)?, text)))

@@ -54,9 +54,8 @@ pub struct Settings {
     /// Whether the workload needs the judges of transactions.
     #[serde(default)]
     pub(crate) transactions: bool,
-    #[serde(default, alias = "consistency_models")]
+    #[serde(default)]
     promises: Vec<String>,
-    #[serde(alias = "worlds")]
     clusters: Changes<Cap>,
     #[serde(rename = "deployment", default)]
     deployments: Vec<Deployment>,
@@ -92,9 +91,7 @@ pub struct Hint {
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Proving {
-    #[serde(alias = "worlds")]
     Clusters(Box<Changes<Cap>>),
-    #[serde(alias = "runs")]
     Explore(Box<SmallCluster>),
 }
 
@@ -198,17 +195,5 @@ mod tests {
     fn errors_say_what_is_wrong_with_a_file() {
         let error = Settings::parse("format = 1\ntitel = \"x\"\n").unwrap_err().to_string();
         assert!(error.contains("line 2") && error.contains("titel"), "{error}");
-    }
-
-    #[test]
-    fn the_keys_of_releases_are_still_read() {
-        for name in ["abd", "isolation"] {
-            let text = splitbrain_sources::text(&format!("course/{name}/exercise.toml")).unwrap();
-            let old = text.replace("[clusters]", "[worlds]").replace(".clusters", ".worlds");
-            let old =
-                old.replace(".explore", ".runs").replace("\npromises =", "\nconsistency_models =");
-            assert_ne!(old, text);
-            assert_eq!(Settings::parse(&old).unwrap(), Settings::parse(text).unwrap());
-        }
     }
 }

@@ -7,10 +7,8 @@
 //!
 //! Scripts use the messages of the course's interface. A scenario is skipped if the node cannot
 //! decode them, so a store with its own design only gets the scenarios that play a client.
-//! `legacy.rs` translates the messages for stores that use the first edition of the interface.
 
 mod driver;
-mod legacy;
 mod message;
 mod script;
 mod session;

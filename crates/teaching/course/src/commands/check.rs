@@ -16,7 +16,7 @@ use super::grading::scratch;
 use super::lab::{self, Lab, Record};
 use super::progress::overview;
 use super::serve::store::milestone;
-use super::store::extensions;
+use super::store::{extensions, upgrade};
 use super::{Meter, note, say, terminal_pages, text_and_status};
 use crate::folder::{Folder, exercises};
 use crate::project::{STORE, project};
@@ -40,8 +40,9 @@ pub fn check(names: &[PathBuf], all: bool, json: bool) -> Result<u8> {
 }
 
 fn check_for_medals(names: &[PathBuf], all: bool, json: bool) -> Result<u8> {
-    let lab = Lab::here()?;
+    let mut lab = Lab::here()?;
     lab.remember_as_own();
+    upgrade::run(&mut lab)?;
 
     let names: Vec<&str> = match (all, names) {
         (true, _) => {

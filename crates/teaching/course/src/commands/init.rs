@@ -11,18 +11,21 @@ use splitbrain_term::write_out;
 use super::lab::Lab;
 use super::lab::generated_files::{is_current, write_files};
 use super::progress::overview;
+use super::store::upgrade;
 use crate::folder::exercises;
 
 /// Creates the folder, with every exercise in it.
 pub(super) fn init(folder: &Path) -> Result<u8> {
     if folder.join(".splitbrain/state.toml").exists() {
-        let lab = Lab::open(folder)?;
+        let mut lab = Lab::open(&folder.canonicalize()?)?;
         let new = exercises().iter().filter(|one| !folder.join(Lab::source(one)).exists()).count();
         if is_current(folder) {
             write_files(folder)?;
         }
         lab.upgrade()?;
         lab.save()?;
+        upgrade::run_if_trusted(&mut lab)?;
+
         write_out(&format!(
             "{} is already a lab directory. Updated it and added {new} new exercises.\n",
             folder.display()
@@ -50,8 +53,7 @@ pub(super) fn init(folder: &Path) -> Result<u8> {
 /// The command that puts this executable on the `PATH`, unless the shell already finds it.
 fn path_command() -> Option<String> {
     let own = env::current_exe().ok()?.canonicalize().ok()?;
-    let path = env::var_os("PATH").unwrap_or_default();
-    let found = env::split_paths(&path).find_map(|it| it.join("splitbrain").canonicalize().ok());
+    let found = which::which("splitbrain").ok().and_then(|path| path.canonicalize().ok());
     let directory = shell_word(own.parent()?);
     // npx and uvx only change the `PATH` for one command.
     let is_temporary = ["npm_execpath", "UV"].iter().any(|name| env::var_os(name).is_some());
@@ -74,7 +76,6 @@ mod tests {
 
     use super::*;
     use crate::commands::lab;
-    use crate::commands::lab::edition::Edition;
     use crate::commands::lab::generated_files::refresh;
     use crate::commands::lab::paths::{self, LIBRARY};
     use crate::project::project;
@@ -113,20 +114,18 @@ name = \"echo\"
 path = \"exercises/echo/echo.rs\"
 ";
 
-    fn old_lab(name: &str) -> Lab {
-        let root = env::temp_dir().join(format!("splitbrain-{name}-{}", std::process::id()));
+    fn old_lab(root: &Path) -> Lab {
         paths::write(&root.join(".splitbrain/state.toml"), STATE).unwrap();
-        Lab::open(&root).unwrap()
+        Lab::open(root).unwrap()
     }
 
     #[test]
-    fn an_upgrade_refreshes_solutions_in_their_edition_and_keeps_the_previous_files() {
-        let (Lab { root, .. }, stage) = (old_lab("solutions"), &project().stages[0]);
+    fn an_upgrade_refreshes_solutions_and_keeps_the_previous_files() {
+        let directory = tempfile::tempdir().unwrap();
+        let (Lab { root, .. }, stage) = (old_lab(directory.path()), &project().stages[0]);
         let read = |file: &str| fs::read_to_string(root.join(file)).unwrap();
-        for (file, text) in Edition::First.solution(stage) {
-            for directory in ["store".into(), paths::solution(&stage.steps[0])] {
-                paths::write(&root.join(directory).join(&file), &text).unwrap();
-            }
+        for (file, text) in stage.ours() {
+            paths::write(&root.join(paths::solution(&stage.steps[0])).join(file), text).unwrap();
         }
         let file = "solutions/shop/vanished/main.js";
         for notes in ["first", "second"] {
@@ -139,22 +138,18 @@ path = \"exercises/echo/echo.rs\"
         assert_eq!(read(&format!("kept/upgrade-2/{file}")), "second");
         assert!(!root.join("kept/upgrade-1/solutions/store").exists());
         assert!(!root.join("solutions/abd.rs").exists());
-        fs::remove_dir_all(root).unwrap();
     }
 
     #[test]
-    fn init_replaces_untouched_starter_code_and_points_out_renamed_items() {
-        let (mut lab, exercise) = (old_lab("renamed"), lab::find("view-change").unwrap());
+    fn init_keeps_edited_starter_code_and_points_out_renamed_items() {
+        let directory = tempfile::tempdir().unwrap();
+        let (mut lab, exercise) = (old_lab(directory.path()), lab::find("view-change").unwrap());
         let root = lab.root.clone();
         let read = |file: &str| fs::read_to_string(root.join(file)).unwrap();
-        for (file, text) in Edition::First.skeleton() {
-            paths::write(&root.join("store").join(file), text).unwrap();
-        }
         let old = exercise.skeleton.replace("ViewTimeout", "Silence");
         paths::write(&root.join(Lab::source(exercise)), old).unwrap();
         let version = lab.version(exercise);
         init(&root).unwrap();
-        assert_eq!(read("store/src/node.rs"), project().skeleton()["src/node.rs"]);
         assert_eq!(lab.version(exercise), version);
         let copy = ".splitbrain/starters/view_change.rs";
         assert_eq!(read(copy), exercise.skeleton);
@@ -163,12 +158,12 @@ path = \"exercises/echo/echo.rs\"
         let tried = lab.state.exercise.entry(exercise.name.into()).or_default();
         tried.finding = Some("LIVE-NO-PROGRESS".into());
         assert!(super::super::give_hints(&mut lab, exercise, 1..=3).contains(copy));
-        fs::remove_dir_all(root).unwrap();
     }
 
     #[test]
     fn a_lab_folder_of_the_first_release_keeps_its_medals_and_goes_on() {
-        let root = std::env::temp_dir().join(format!("splitbrain-old-lab-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let files = [
             (".splitbrain/state.toml", STATE),
             ("Cargo.toml", MANIFEST),
@@ -195,6 +190,5 @@ path = \"exercises/echo/echo.rs\"
         assert!(manifest.contains("hex = \"0.4\"") && manifest.contains(LIBRARY), "{manifest}");
         old.save().unwrap();
         assert_eq!(Lab::open(&root).unwrap().state, old.state);
-        fs::remove_dir_all(root).unwrap();
     }
 }

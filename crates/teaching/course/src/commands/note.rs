@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_term::CLEAR_LINE;
 use splitbrain_term::write_out;
 
 use super::lab::repairs::{self, NOTE, Repair};
@@ -36,7 +37,9 @@ pub(super) fn reminder(lab: &Lab, folder: &Folder, how: &str) -> String {
 /// Reads a note from the terminal, and returns a confirmation.
 pub(super) fn prompt(lab: &Lab, folder: &Folder) -> Result<String> {
     let (directory, _) = undescribed(lab, folder).context("there is no new bug fix to describe")?;
-    write_out("\r\x1b[2KDescribe the bug in one sentence, or press Enter to skip:\n> ")?;
+    write_out(&format!(
+        "{CLEAR_LINE}Describe the bug in one sentence, or press Enter to skip:\n> "
+    ))?;
     let mut sentence = String::new();
     std::io::stdin().read_line(&mut sentence).context("failed to read your note")?;
     if sentence.trim().is_empty() {

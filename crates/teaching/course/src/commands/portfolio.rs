@@ -56,7 +56,7 @@ use super::lab::repairs::NOTE;
 use super::lab::snapshot::{Links, Snapshot};
 use super::lab::{Lab, Record, State, paths, postmortem};
 use super::progress::overview;
-use super::store::extensions;
+use super::store::{extensions, upgrade};
 use super::{Meter, text_and_status};
 use crate::folder::Folder;
 use crate::kind::{Harness, Package};
@@ -109,6 +109,8 @@ enum Scope {
 /// Grades everything that is solved again, and writes the portfolio.
 pub fn report(options: &Report) -> Result<u8> {
     let mut lab = Lab::here()?;
+    upgrade::run(&mut lab)?;
+
     // Grading takes minutes, so a mistake in the options or in these files is told first.
     remember(options, &mut lab.state)?;
     design_notes::sections(&lab.root)?;

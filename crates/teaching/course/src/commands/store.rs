@@ -6,3 +6,4 @@ pub(super) mod extensions;
 pub(super) mod interface;
 pub(super) mod merge;
 pub(super) mod provided;
+pub(super) mod upgrade;

@@ -31,6 +31,7 @@ use splitbrain_run_files::kept::Kept;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Medal, Standing};
 use splitbrain_sim::Choice;
+use splitbrain_term::CLEAR_LINE;
 use splitbrain_term::text::width;
 use splitbrain_term::{Interrupt, write_out};
 
@@ -39,13 +40,13 @@ use super::grading::exam::{Exam, Examined};
 use super::grading::outcome::{Outcome, Step};
 use super::grading::rerun::Rerun;
 use super::grading::scratch;
-use super::lab::edition::Edition;
 use super::lab::snapshot::{Snapshot, Version};
 use super::lab::{Lab, Record, paths, solutions};
 use super::progress::overview;
 use super::progress::route::Route;
 use super::reset::{blank_page, reset_exercise};
 use super::serve::store::milestone;
+use super::store::upgrade;
 use super::wrap::fold;
 use super::{give_hints, note, page_columns, style, terminal_pages, text_and_status};
 use crate::folder::Folder;
@@ -81,6 +82,8 @@ pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
 pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> Result<u8> {
     let mut lab = Lab::here()?;
     lab.remember_as_own();
+    upgrade::run(&mut lab)?;
+
     let folder = lab.named(name)?;
     lab.state.current = folder.name.into();
     let not_kept = lab.save().err().map(|why| terminal_pages::not_kept(&why));
@@ -303,7 +306,7 @@ impl Watch {
         if is_long || self.is_preparing() && !was_preparing {
             return self.draw();
         }
-        Ok(write_out(&format!("\r\x1b[2K{text}"))?)
+        Ok(write_out(&format!("{CLEAR_LINE}{text}"))?)
     }
 
     /// Queues the builds for what comes next. They wait for a verdict, so as not to delay it.
@@ -697,7 +700,7 @@ impl Watch {
     /// Runs the rest of the current run again, with a choice at the current step.
     fn choose(&mut self, choice: Choice) -> Result<()> {
         let Some(View::Steps(mut steps)) = self.view.take() else { return Ok(()) };
-        write_out("\r\x1b[2Krerunning from this step ...")?;
+        write_out(&format!("{CLEAR_LINE}rerunning from this step ..."))?;
         self.view = Some(View::Steps(match self.changed(&steps, choice) {
             Ok(run) => Box::new(steps.go_on_with(run, choice, self.style)),
             Err(why) => {
@@ -727,7 +730,7 @@ impl Watch {
         if kept.recipe.is_none() {
             return Ok("the explorer found this run, so it has no faults to remove\n".into());
         }
-        write_out("\r\x1b[2Krerunning with one fault removed at a time ...")?;
+        write_out(&format!("{CLEAR_LINE}rerunning with one fault removed at a time ..."))?;
         let tried = Rerun::new(&self.lab, self.folder)?.what_if(kept)?;
         let finding = kept.findings.first().map_or("", |finding| &finding.id);
         Ok(terminal_pages::what_if(&tried, finding, kept.faults_found, page_columns()))
@@ -748,8 +751,7 @@ impl Watch {
         let yours: Files =
             files.filter_map(|it| Some((name(it)?, self.seen.text(it).into()))).collect();
         let language = paths::language(&self.lab.root, self.folder);
-        let edition = Edition::of(&self.seen, self.folder);
-        let ours = solutions::reference(self.folder, language, edition);
+        let ours = solutions::reference(self.folder, language);
         terminal_pages::difference(&yours, &ours, self.style)
     }
 

@@ -5,7 +5,9 @@
 
 use std::fmt::Write as _;
 
-use splitbrain_term::text::{width, wrapped};
+use splitbrain_term::text::{width, wrap, wrapped};
+
+use super::without_colours;
 
 /// Breaks all lines that are wider than `columns` between words.
 pub(super) fn fold(text: &str, columns: usize) -> String {
@@ -30,32 +32,15 @@ pub(super) fn first_words(line: &str, columns: usize) -> String {
 }
 
 fn fold_line(line: &str, columns: usize, out: &mut String) {
-    let indent = blanks_before(line).min(columns / 2);
-    // `has_word` tells whether the current line has a word yet: it is not broken before its first.
-    let (mut used, mut has_word, mut is_rest) = (0, false, false);
-    for word in line.split_inclusive(' ') {
-        let room = visible_width(word.trim_end());
-        if has_word && room > 0 && used + room > columns {
-            out.truncate(out.trim_end_matches(' ').len());
-            out.push('\n');
-            out.push_str(&" ".repeat(indent));
-            (used, has_word, is_rest) = (indent, false, true);
-        }
-        if room > 0 || has_word || !is_rest {
-            out.push_str(word);
-            used += visible_width(word.trim_end_matches('\n'));
-            has_word |= room > 0;
-        }
-    }
-}
+    let plain = without_colours(line);
+    let indent = (plain.len() - plain.trim_start_matches(' ').len()).min(columns / 2);
 
-/// The number of blanks at the beginning of a line, which may also begin with a colour.
-fn blanks_before(line: &str) -> usize {
-    let mut text = line;
-    while let Some((_, rest)) = text.strip_prefix('\x1b').and_then(|code| code.split_once('m')) {
-        text = rest;
-    }
-    text.len() - text.trim_start_matches(' ').len()
+    // A prompt ends with a space, and the other lines with a line break.
+    let (words, ending) = line.split_at(line.trim_end().len());
+    let lines = wrap(words, columns, "", &" ".repeat(indent));
+
+    *out += lines.join("\n").trim_start_matches('\n');
+    *out += if ending.ends_with('\n') { "\n" } else { ending };
 }
 
 /// The minimum width of the second column of a table.
@@ -86,15 +71,7 @@ pub(super) fn row(first: &str, second: &str, at: usize, columns: usize) -> Strin
 
 /// The number of columns that a text takes on a terminal.
 pub(super) fn visible_width(text: &str) -> usize {
-    let (mut used, mut chars) = (0, text.chars());
-    while let Some(char) = chars.next() {
-        if char == '\x1b' {
-            chars.by_ref().take_while(|char| *char != 'm').for_each(drop);
-        } else {
-            used += width(char.encode_utf8(&mut [0; 4]));
-        }
-    }
-    used
+    width(&without_colours(text))
 }
 
 #[cfg(test)]

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use splitbrain_builder::at_stage;
 use splitbrain_course::commands::carried_node;
 use splitbrain_course::folder::{Folder, exercises};
 use splitbrain_course::project::{Files, STORE, Stage, project};
 use splitbrain_search::grade::{Medal, Standing};
+use walkdir::WalkDir;
 
 use crate::built::{
     COURSE, LIBRARY, Tested, check_all, check_each, chosen, is_slow, may_be_chosen,
@@ -47,14 +47,12 @@ fn adopted(last: &Stage) -> Files {
 /// The second solution, if there is one.
 fn second() -> Option<Files> {
     let root = Path::new(COURSE).join(STORE).join("second");
-    let (mut files, mut open) = (Files::new(), vec![String::from("src")]);
-    while let Some(path) = open.pop().filter(|_| root.exists()) {
-        if let Ok(entries) = fs::read_dir(root.join(&path)) {
-            open.extend(entries.flatten().map(|it| format!("{path}/{}", it.file_name().display())));
-        } else {
-            let text = fs::read_to_string(root.join(&path)).expect("a source is a text");
-            files.insert(path, text);
-        }
+    let entries = WalkDir::new(root.join("src")).sort_by_file_name().into_iter().flatten();
+
+    let mut files = Files::new();
+    for file in entries.filter(|entry| entry.file_type().is_file()) {
+        let path = file.path().strip_prefix(&root).ok()?.display().to_string();
+        files.insert(path, fs::read_to_string(file.path()).expect("a source is a text"));
     }
     root.exists().then_some(files)
 }
@@ -209,29 +207,6 @@ fn with_the_interface_each_step_is_lost_before_its_lines_and_won_with_them() {
         }
         let graded = tested.graded(&tested.folder.exercise, &[TWO_THREADS, "--as-it-is"])?;
         graded.problem().filter(|it| tested.folder.hints(it).is_some()).ok_or(graded.screen)
-    });
-}
-
-#[test]
-fn a_first_edition_store_runs_every_scenario_and_compiles_with_the_current_server() {
-    let last = project().stages.len();
-    let mut files = project().solution(last);
-    let archive = include_str!("../../../../../course/legacy/store.txt").split("==> solution/");
-    let sources = archive.filter_map(|section| section.split_once(" <==\n"));
-    for (file, text) in sources.filter(|(file, _)| file.starts_with("src/node")) {
-        files.insert(file.into(), at_stage(text, last).expect("its markers are valid"));
-    }
-    assert!(files["src/node/raft/message.rs"].contains("is_trial"));
-    let mut steps = in_steps("first-edition", &files, last);
-    // This saves a compilation in a plain `cargo test`. In CI, each `store/*` job chooses its step.
-    steps.retain(|_| is_slow() || chosen().is_some());
-    check_each(steps, |tested| {
-        let results = tested.scenarios()?;
-        if results.lines().all(|line| line.starts_with("passed ")) {
-            Ok(String::new())
-        } else {
-            Err(results)
-        }
     });
 }
 

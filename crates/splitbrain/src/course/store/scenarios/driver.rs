@@ -11,8 +11,6 @@ use splitbrain_core::place::Layout;
 use splitbrain_core::workload::store::{Request, Response, Store};
 use splitbrain_core::{Choices, Context, Disk, Effect, ErrorCode, Node, NodeId, RequestId, Time};
 
-use super::legacy;
-
 /// Creates a node that has not started yet, from its ID and the number of nodes.
 pub(crate) type Factory = fn(NodeId, u16, Layout, Choices) -> Box<dyn Driver>;
 
@@ -77,9 +75,7 @@ impl<N: Node<Api = Store, Message: Serialize + DeserializeOwned>> Driver for Iso
             Input::Start => *node = Some(N::start(cx)),
             Input::Request(id, request) => node.as_mut()?.on_request(cx, id, request),
             Input::Message(from, message) => {
-                let decode = |message| serde_json::from_value(message).ok();
-                let message = decode(message.clone())
-                    .or_else(|| decode(legacy::to_first_edition(message)))?;
+                let message = serde_json::from_value(message).ok()?;
                 node.as_mut()?.on_message(cx, from, message);
             }
             Input::Pending => match pending.remove(0).1 {
@@ -105,7 +101,7 @@ impl<N: Node<Api = Store, Message: Serialize>> Isolated<N> {
                     self.schedule(now, Pending::Message(message));
                 }
                 Effect::Send { to, message, .. } => {
-                    let message = legacy::to_current_edition(serde_json::to_value(message).ok()?);
+                    let message = serde_json::to_value(message).ok()?;
                     outputs.push(Output::Message(to, message));
                 }
                 Effect::Reply { answer, .. } => outputs.push(Output::Response(answer)),

@@ -122,11 +122,10 @@ impl Session {
     }
 
     fn record_actions(&mut self, heard: &[Heard]) {
-        // The first edition of the interface calls a reply an `Answer`.
-        let prefixes = ["Reply", "Answer"].map(|kind| format!("sends {} {kind}(", self.id));
+        let prefix = format!("sends {} Reply(", self.id);
         for (source, action) in heard.iter().filter_map(Heard::action) {
             // A call to the node's own replica is never sent, so this is the only sign of its ID.
-            let reply = prefixes.iter().find_map(|prefix| action.strip_prefix(prefix));
+            let reply = action.strip_prefix(&prefix);
             if let Some((_, id)) = reply.and_then(|it| it.rsplit_once(' ')) {
                 let id = id.trim_end_matches(')');
                 self.sent.push(Message::parse(&format!("LocalCall id={id}")));

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag, TagEnd};
 use splitbrain_core::Fingerprint;
+use walkdir::{DirEntry, WalkDir};
 
 use crate::commands::grading::foreign;
 use crate::commands::lab::paths;
@@ -23,29 +24,31 @@ pub(super) struct Sources(BTreeMap<PathBuf, (Vec<u8>, Permissions)>);
 
 impl Sources {
     pub(super) fn read(root: &Path) -> Result<Self> {
-        let (mut files, mut directories, mut bytes) = (BTreeMap::new(), vec![PathBuf::new()], 0);
-        while let Some(directory) = directories.pop() {
-            for entry in fs::read_dir(root.join(&directory))? {
-                let entry = entry?;
-                let (name, metadata) = (entry.file_name(), entry.metadata()?);
-                let (path, name) = (directory.join(&name), name.to_string_lossy());
-                if name.starts_with('.') || name.ends_with('~') || GENERATED.contains(&&*name) {
-                    continue;
-                }
-                if metadata.is_dir() {
-                    directories.push(path);
-                    continue;
-                }
-                bytes += metadata.len();
-                ensure!(
-                    files.len() < FILES_MAX && bytes <= BYTES_MAX,
-                    "an analysis is limited to {FILES_MAX} files and {} MB; move anything that the test doesn't need out of {}",
-                    BYTES_MAX >> 20,
-                    root.display()
-                );
-                let contents = fs::read(foreign::file(root, &path)?)?;
-                files.insert(path, (contents, metadata.permissions()));
+        let is_source = |entry: &DirEntry| {
+            let name = entry.file_name().to_string_lossy();
+            !name.starts_with('.') && !name.ends_with('~') && !GENERATED.contains(&&*name)
+        };
+        let entries = WalkDir::new(root).min_depth(1).sort_by_file_name().into_iter();
+
+        let (mut files, mut bytes) = (BTreeMap::new(), 0);
+        for entry in entries.filter_entry(is_source) {
+            let entry = entry?;
+            let (path, metadata) = (entry.path().strip_prefix(root)?, entry.metadata()?);
+            if metadata.is_dir() {
+                continue;
             }
+
+            bytes += metadata.len();
+            ensure!(
+                files.len() < FILES_MAX && bytes <= BYTES_MAX,
+                "an analysis is limited to {FILES_MAX} files and {} MB; move anything that the \
+                 test doesn't need out of {}",
+                BYTES_MAX >> 20,
+                root.display()
+            );
+
+            let contents = fs::read(foreign::file(root, path)?)?;
+            files.insert(path.to_owned(), (contents, metadata.permissions()));
         }
         Ok(Self(files))
     }

@@ -23,7 +23,7 @@ use splitbrain_core::Fingerprint;
 use splitbrain_report::Colour;
 
 use super::foreign::{self, Foreign};
-use super::outcome::{ENDLESS, Outcome, Refused, Step, last_lines};
+use super::outcome::{Diagnostic, ENDLESS, Outcome, Refused, Step, last_lines};
 use super::scratch::Desk;
 use super::{encoded_messages, print_capture};
 use crate::commands::lab::manifest::{self, Changes};
@@ -31,6 +31,7 @@ use crate::commands::lab::paths;
 use crate::commands::lab::snapshot::Snapshot;
 use crate::folder::Folder;
 use crate::kind::Package;
+use crate::migration::first_edition::FirstEdition;
 use crate::tracks::tracks;
 
 /// The file of a program, or the reason why there is none.
@@ -79,7 +80,17 @@ impl Build<'_> {
         {
             main = Some(print_capture::caught_in(main.as_deref().unwrap_or(text)));
         }
-        let mut built = self.make(Target { main: main.as_deref(), ..usual })?;
+
+        // Someone else's store is never upgraded in place, and the learner's may not be yet.
+        let sources = self.snapshot.store_sources();
+        let migrated = FirstEdition::detect(&sources)
+            .map(|store| self.snapshot.with_store_sources(&store.with_current_messages()));
+        if migrated.is_some() {
+            main.get_or_insert_with(|| text.into());
+        }
+
+        let copy = Build { snapshot: migrated.as_ref().unwrap_or(self.snapshot), ..*self };
+        let mut built = copy.make(Target { main: main.as_deref(), ..usual })?;
         if main.is_some() && built.is_err() {
             built = self.make(usual)?;
         }
@@ -246,12 +257,16 @@ impl Build<'_> {
         command: &mut Command,
         program: PathBuf,
     ) -> Result<Built> {
-        let (errors, program) = (Mutex::new(Vec::new()), Mutex::new(program));
+        let refused = Mutex::new(Refused { errors: Vec::new(), diagnostics: Vec::new() });
+        let program = Mutex::new(program);
         let on_message = |line: &str| {
             let Ok(message) = serde_json::from_str::<Value>(line) else { return false };
-            if let Ok(mut errors) = errors.lock() {
-                errors.extend(error(&message).or_else(|| error(&message["message"])));
-                errors.truncate(ERRORS_MAX);
+            // Cargo wraps the compiler's messages.
+            let inner = Some(&message["message"]).filter(|it| it.is_object()).unwrap_or(&message);
+            if let Ok(mut refused) = refused.lock() {
+                refused.errors.extend(error(inner));
+                refused.errors.truncate(ERRORS_MAX);
+                refused.diagnostics.extend(diagnostic(inner).filter(|_| self.foreign.is_none()));
             }
             // A macro of another person can print such a message, too.
             let made = message["executable"].as_str().filter(|_| self.foreign.is_none());
@@ -274,17 +289,17 @@ impl Build<'_> {
                 Lines { out: &on_message, errors: &on_error },
             )
         })?;
-        let errors = errors.into_inner()?;
+        let refused = refused.into_inner()?;
         Ok(match ended.status {
             None if ended.excess.is_some() => Err(Outcome::Failed(ENDLESS.into())),
             None => Err(Outcome::Stopped),
             Some(status) if status.success() => Ok(program.into_inner()?),
-            Some(_) if errors.is_empty() => {
+            Some(_) if refused.errors.is_empty() => {
                 let lines = ended.errors.split(['\r', '\n']).filter(|it| progress_of(it).is_none());
                 let said = last_lines(&lines.collect::<Vec<_>>().join("\n"), 12);
                 Err(Outcome::Failed(format!("{tool} could not build it:\n{said}")))
             }
-            Some(_) => Err(Outcome::Refused(Refused { errors })),
+            Some(_) => Err(Outcome::Refused(refused)),
         })
     }
 
@@ -357,6 +372,20 @@ fn error(message: &Value) -> Option<String> {
     let text = message["rendered"].as_str()?;
     let is_one = message["level"] == "error" && !text.contains("aborting due to");
     is_one.then(|| text.into())
+}
+
+/// Returns `None` if the message is not an error, or points to no code.
+fn diagnostic(message: &Value) -> Option<Diagnostic> {
+    let spans = message["spans"].as_array().filter(|_| message["level"] == "error")?;
+    let span = spans.iter().find(|span| span["is_primary"] == true)?;
+    let offset = |key: &str| usize::try_from(span[key].as_u64()?).ok();
+
+    Some(Diagnostic {
+        code: message["code"]["code"].as_str().unwrap_or_default().into(),
+        message: message["message"].as_str()?.into(),
+        file: span["file_name"].as_str()?.into(),
+        bytes: offset("byte_start")?..offset("byte_end")?,
+    })
 }
 
 /// Whether the compiler has not found a name that may be that of a package.

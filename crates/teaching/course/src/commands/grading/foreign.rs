@@ -25,18 +25,22 @@ use splitbrain_search::runs;
 use splitbrain_sim::measures::Reading;
 use splitbrain_term::text::shown;
 use splitbrain_term::write_err;
+use tempfile::TempDir;
+use walkdir::WalkDir;
 
 use super::sandbox::{Confinement, Rights};
 use crate::commands::lab::snapshot::{Links, Snapshot};
 use crate::commands::lab::trust::Consent;
-use crate::commands::lab::{Lab, State, manifest, paths};
+use crate::commands::lab::{Lab, manifest, paths};
 use crate::folder::Folder;
 use crate::project::STORE;
 
 /// The exercises of another person.
 pub(crate) struct Foreign {
-    /// A lab folder of our own, with a copy of the exercises. It is deleted at the end.
+    /// A lab folder of our own, with a copy of the exercises.
     pub(crate) lab: Lab,
+    /// Deletes that lab when it is dropped.
+    _directory: TempDir,
     /// The folder that gets the failing runs, if they are kept.
     runs: Option<PathBuf>,
     /// The folder of the compiler.
@@ -59,22 +63,13 @@ impl Foreign {
     fn new(runs: Option<PathBuf>, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Self> {
         let workspace = workspace::program()?;
         let toolchain = workspace.toolchain()?;
-        let root = workspace.target.join(format!("foreign-{}", std::process::id()));
-        if root.exists() {
-            fs::remove_dir_all(&root)?;
-        }
-        fs::create_dir_all(&root)
-            .with_context(|| format!("failed to create {}", root.display()))?;
-        // Made at once, so that the folder is deleted if something goes wrong from here on.
-        let mut foreign = Self {
-            lab: Lab { root, state: State::default() },
-            runs,
-            toolchain,
-            confinement: Confinement::find(),
-        };
-        fill(&foreign.lab.root)?;
-        foreign.lab = Lab::create(&foreign.lab.root)?;
-        Ok(foreign)
+
+        fs::create_dir_all(&workspace.target)?;
+        let directory = TempDir::with_prefix_in("foreign-", &workspace.target)?;
+        fill(directory.path())?;
+
+        let lab = Lab::create(directory.path())?;
+        Ok(Self { lab, _directory: directory, runs, toolchain, confinement: Confinement::find() })
     }
 
     /// A copy of a lab folder, with all that is needed to build these exercises and steps. Their
@@ -235,17 +230,9 @@ impl Foreign {
     }
 }
 
-impl Drop for Foreign {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.lab.root);
-    }
-}
-
 /// The folder in which the linker was installed.
 fn linker() -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    let cc =
-        std::env::split_paths(&path).map(|folder| folder.join("cc")).find(|cc| cc.is_file())?;
+    let cc = which::which("cc").ok()?;
     cc.canonicalize().ok()?.parent()?.parent().map(Path::to_owned)
 }
 
@@ -281,22 +268,24 @@ fn is_copied(path: &Path) -> bool {
 
 /// Copies a file or a folder, without the links in it and without anything that already exists.
 fn copy(from: &Path, to: &Path, room: &mut u64) -> Result<()> {
-    let about = from.symlink_metadata()?;
-    ensure!(!about.is_symlink(), "{} is a symlink, and symlinks are not followed", from.display());
-    if about.is_dir() {
-        fs::create_dir_all(to)?;
-        for entry in fs::read_dir(from)? {
-            let entry = entry?;
-            if is_copied(&entry.path()) {
-                copy(&entry.path(), &to.join(entry.file_name()), room)?;
-            }
+    ensure!(!from.is_symlink(), "{} is a symlink, and symlinks are not followed", from.display());
+
+    let entries = WalkDir::new(from).sort_by_file_name().into_iter();
+    for entry in entries.filter_entry(|entry| entry.depth() == 0 || is_copied(entry.path())) {
+        let entry = entry?;
+        let path = entry.path();
+        // Joining an empty path would add a slash to the name of a file.
+        let copy = PathBuf::from_iter(to.iter().chain(path.strip_prefix(from)?));
+
+        if entry.file_type().is_dir() {
+            fs::create_dir_all(copy)?;
+        } else if entry.file_type().is_file() && !copy.exists() {
+            // An empty file needs room, too.
+            *room = room
+                .checked_sub(entry.metadata()?.len() + 4096)
+                .with_context(|| format!("the directory is larger than {} MB", FOLDER_MAX >> 20))?;
+            fs::copy(path, copy).with_context(|| format!("failed to copy {}", path.display()))?;
         }
-    } else if about.is_file() && !to.exists() {
-        // An empty file needs room, too.
-        *room = room
-            .checked_sub(about.len() + 4096)
-            .with_context(|| format!("the directory is larger than {} MB", FOLDER_MAX >> 20))?;
-        fs::copy(from, to).with_context(|| format!("failed to copy {}", from.display()))?;
     }
     Ok(())
 }
@@ -473,8 +462,8 @@ mod tests {
 
     #[test]
     fn links_are_not_followed() {
-        let root = std::env::temp_dir().join("splitbrain-links-of-the-unit-test");
-        let _ = fs::remove_dir_all(&root);
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let (theirs, ours) = (root.join("theirs"), root.join("ours"));
         fs::create_dir_all(theirs.join("folder")).unwrap();
         fs::write(root.join("secret"), "swordfish").unwrap();
@@ -490,6 +479,5 @@ mod tests {
         assert!(text(&theirs, "short/own".as_ref()).is_err());
         let error = copy(&theirs, &root.join("again"), &mut room).unwrap_err();
         assert!(error.to_string().contains("256 MB"), "{error}");
-        fs::remove_dir_all(root).unwrap();
     }
 }

@@ -11,13 +11,13 @@ use splitbrain_builder::process::{self, Excess, Lines, Patience};
 use splitbrain_report::{Colour, Style};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Exercise, Graded, Grader, Learner, PROGRESS};
+use splitbrain_term::terminal_columns;
 use splitbrain_term::text::shown;
 
 use super::foreign::{self, Foreign};
 use super::outcome::{ENDLESS, Outcome, Step, last_lines};
 use super::real_servers::{Site, grade_servers};
 use super::scratch::Desk;
-use crate::commands::columns;
 use crate::commands::lab::Lab;
 use crate::folder::Folder;
 
@@ -107,7 +107,7 @@ impl Job<'_> {
             running: &|done, all| tell(Step::Running(done, all)),
             compiling: &|done, all, elapsed| tell(Step::Preparing(done, all, elapsed)),
         };
-        let (columns, medals) = (columns().unwrap_or(COLUMNS), self.lab.held(self.folder));
+        let (columns, medals) = (terminal_columns().unwrap_or(COLUMNS), self.lab.held(self.folder));
         let (Self { exercise, prove, style, .. }, learner) = (self, &Learner { columns, medals });
         let grader =
             Grader { exercise, learner, prove: *prove, threads: 1, shrink: 0, style: *style };
@@ -166,7 +166,7 @@ impl Job<'_> {
             }
         }
         command.arg(format!("--runs={}", desk.runs.display()));
-        command.arg(format!("--columns={}", columns().unwrap_or(COLUMNS)));
+        command.arg(format!("--columns={}", terminal_columns().unwrap_or(COLUMNS)));
         command.args(self.lab.held(self.folder).iter().map(|won| format!("--won={won}")));
         Ok((command, folder.join(report)))
     }

@@ -1,5 +1,6 @@
 //! How the building and grading of a program goes on, and how it ends.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use splitbrain_search::grade::{Graded, Medal, Standing};
@@ -23,6 +24,18 @@ pub(crate) enum Outcome {
 pub(crate) struct Refused {
     /// Each error, complete, as the compiler shows it.
     pub(crate) errors: Vec<String>,
+    /// The errors that point to a place in the user's own code.
+    pub(crate) diagnostics: Vec<Diagnostic>,
+}
+
+/// A compiler error, in a form that a program can act on.
+#[derive(Clone, Debug)]
+pub(crate) struct Diagnostic {
+    /// An error code such as `E0425`, or the name of a lint.
+    pub(crate) code: String,
+    pub(crate) message: String,
+    pub(crate) file: String,
+    pub(crate) bytes: Range<usize>,
 }
 
 /// The progress of a job.

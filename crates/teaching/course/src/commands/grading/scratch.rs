@@ -5,14 +5,14 @@
 //! IDEA        Programs, reports and failing runs go into the lab folder if that is possible, and
 //!             otherwise into a temporary folder. The temporary folder is removed at the end.
 
-use std::fs::{self, DirBuilder};
-use std::io::ErrorKind;
-use std::os::unix::fs::DirBuilderExt;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, PoisonError};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use splitbrain_search::runs::RUNS;
+use tempfile::TempDir;
 
 /// The folder for programs in a lab folder. An editor that builds in `target` does not block it.
 const TARGET: &str = "target/splitbrain";
@@ -45,32 +45,26 @@ fn can_write(folder: &Path) -> bool {
     written.and_then(|()| fs::remove_file(&probe)).is_ok()
 }
 
-static TEMPORARY: OnceLock<PathBuf> = OnceLock::new();
+static TEMPORARY: Mutex<Option<TempDir>> = Mutex::new(None);
 
-/// The temporary folder of this process. Nobody else can read it or has created it.
-fn temporary() -> Result<&'static Path> {
-    if let Some(folder) = TEMPORARY.get() {
-        return Ok(folder);
+/// The temporary directory of this process. Nobody else can read it or has created it.
+fn temporary() -> Result<PathBuf> {
+    let mut temporary = TEMPORARY.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(directory) = &*temporary {
+        return Ok(directory.path().into());
     }
-    for number in 0..100 {
-        let name = format!("splitbrain-{}-{number}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
-        match DirBuilder::new().mode(0o700).create(&folder) {
-            Ok(()) => return Ok(TEMPORARY.get_or_init(|| folder)),
-            Err(why) if why.kind() == ErrorKind::AlreadyExists => {}
-            Err(why) => {
-                return Err(why).with_context(|| format!("failed to create {}", folder.display()));
-            }
-        }
-    }
-    bail!("failed to create a temporary directory in {}", std::env::temp_dir().display())
+
+    let directory = tempfile::Builder::new()
+        .prefix("splitbrain-")
+        .permissions(Permissions::from_mode(0o700))
+        .tempdir()
+        .context("failed to create a temporary directory")?;
+    Ok(temporary.insert(directory).path().into())
 }
 
-/// Removes the temporary folder, if there is one.
+/// Removes the temporary directory, if there is one.
 pub(crate) fn clear() {
-    if let Some(folder) = TEMPORARY.get() {
-        let _ = fs::remove_dir_all(folder);
-    }
+    TEMPORARY.lock().unwrap_or_else(PoisonError::into_inner).take();
 }
 
 #[cfg(test)]
@@ -81,9 +75,8 @@ mod tests {
     /// write everywhere else.
     #[test]
     fn without_a_folder_to_write_to_there_is_a_temporary_one() {
-        let lab = std::env::temp_dir().join("splitbrain-lab-of-the-unit-test");
-        let _ = fs::remove_dir_all(&lab);
-        fs::create_dir_all(&lab).unwrap();
+        let temporary = tempfile::tempdir().unwrap();
+        let lab = temporary.path().to_owned();
         let usual = Desk::of(&lab).unwrap();
         assert_eq!((usual.programs, usual.runs), (lab.join(TARGET), RUNS.into()));
         fs::remove_dir_all(lab.join("target")).unwrap();
@@ -93,6 +86,5 @@ mod tests {
         assert_eq!(other.runs, PathBuf::from(RUNS));
         clear();
         assert!(!other.programs.exists());
-        fs::remove_dir_all(&lab).unwrap();
     }
 }

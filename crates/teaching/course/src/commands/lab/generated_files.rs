@@ -6,7 +6,6 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use splitbrain_term::write_err;
 
-use super::edition::Edition;
 use super::instructions::{readme, stage_text, write_bug_list};
 use super::paths::{self, LIBRARY, OUR_TEXT, source};
 use super::{manifest, starters};
@@ -90,14 +89,13 @@ fn write_project(root: &Path) -> Result<()> {
     write_stages(root)
 }
 
-/// Writes each stage's instructions, using the names from the learner's edition of the interface.
-pub(crate) fn write_stages(root: &Path) -> Result<()> {
+/// Writes each stage's instructions.
+fn write_stages(root: &Path) -> Result<()> {
     let mut stages = project().stages.iter().filter(|stage| !stage.text.is_empty());
     stages.try_for_each(|stage| {
         let file = root.join(paths::text(stage));
         paths::write(&file.with_extension("svg"), stage.figure())?;
-        let edition = stage.steps.first().map_or(Edition::Current, |it| Edition::in_lab(root, it));
-        paths::write(&file, edition.translate(&stage_text(stage)))
+        paths::write(&file, stage_text(stage))
     })
 }
 

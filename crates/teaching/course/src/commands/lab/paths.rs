@@ -1,6 +1,8 @@
 //! Where things are in a lab folder. All paths are relative to it.
 
-use std::fs;
+use std::fs::{self, File, Permissions};
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -76,4 +78,23 @@ pub(crate) fn write(file: &Path, content: impl AsRef<[u8]>) -> Result<()> {
             .with_context(|| format!("failed to create {}", parent.display()))?;
     }
     fs::write(file, content).with_context(|| format!("failed to write {}", file.display()))
+}
+
+/// Like [`write`], but atomic: a full disk or a crash leaves the old contents, and a link is
+/// replaced instead of followed. Returns the file, open for appending.
+pub(crate) fn replace(file: &Path, text: &str) -> Result<File> {
+    let write = || -> Result<File> {
+        let directory = file.parent().context("it has no directory")?;
+        fs::create_dir_all(directory)?;
+
+        // The umask applies, as it does to any other new file.
+        let permissions = Permissions::from_mode(0o666);
+        let mut draft = tempfile::Builder::new().permissions(permissions).tempfile_in(directory)?;
+        draft.write_all(text.as_bytes())?;
+        draft.as_file().sync_data()?;
+
+        Ok(draft.persist(file)?)
+    };
+
+    write().with_context(|| format!("failed to write {}", file.display()))
 }

@@ -20,6 +20,7 @@ use super::snapshot::{Snapshot, Version};
 use super::{diff, paths, starters};
 use crate::commands::without_colours;
 use crate::folder::Folder;
+use crate::migration::is_released_starter;
 use crate::project::Files;
 
 const REPAIRS: &str = "repairs";
@@ -216,7 +217,7 @@ impl Attempt<'_> {
         };
         let is_untouched = |(file, starter): &(PathBuf, String)| {
             let text = snapshot.text(file);
-            !is_relevant(file) || text == starter || starters::is_released(file, text)
+            !is_relevant(file) || text == starter || is_released_starter(file, text)
         };
         let mut languages = folder.kind.languages.iter();
         languages.any(|language| starters::files(folder, *language).iter().all(is_untouched))

@@ -236,7 +236,8 @@ mod tests {
 
     #[test]
     fn a_folder_of_the_learner_with_the_same_name_stays_as_it_is() {
-        let root = std::env::temp_dir().join(format!("splitbrain-shop-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let (page, main) = (root.join("shop/README.md"), root.join("shop/lock/main.js"));
         paths::write(&page, "mine").unwrap();
         write_all(&root).unwrap();
@@ -248,6 +249,5 @@ mod tests {
         write_all(&root).unwrap();
         assert!(page.exists() && !is_taken(&root) && !main.with_extension("rs").exists());
         assert_eq!(fs::read_to_string(main).unwrap(), "mine");
-        fs::remove_dir_all(root).unwrap();
     }
 }

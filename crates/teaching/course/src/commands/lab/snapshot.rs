@@ -14,9 +14,11 @@ use std::path::{Component, Path, PathBuf};
 use anyhow::{Result, bail};
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
+use walkdir::WalkDir;
 
 use super::{manifest, paths};
 use crate::folder::Folder;
+use crate::project::{Files, STORE};
 
 /// A hash of a program's files. It is the same in each clone of the lab folder.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -166,6 +168,29 @@ impl Snapshot {
         self.files.keys().any(|file| is_rust(file) && self.text(file).contains(text))
     }
 
+    /// The store's Rust files, by their paths in its package and with `\n` line endings.
+    pub(crate) fn store_sources(&self) -> Files {
+        let source = |(file, bytes): (&PathBuf, &Vec<u8>)| {
+            let path = file.strip_prefix(STORE).ok().filter(|path| is_rust(path))?;
+            Some((path.to_str()?.into(), str::from_utf8(bytes).ok()?.replace("\r\n", "\n")))
+        };
+        self.files.iter().filter_map(source).collect()
+    }
+
+    /// A copy with other contents for [`Self::store_sources`]. Each file keeps its line endings.
+    pub(crate) fn with_store_sources(&self, sources: &Files) -> Self {
+        let mut copy = self.clone();
+        for (path, text) in sources {
+            let file = Path::new(STORE).join(path);
+            let old = self.text(&file);
+            if old.replace("\r\n", "\n") != *text {
+                let line_ending = if old.contains("\r\n") { "\r\n" } else { "\n" };
+                copy.files.insert(file, text.replace('\n', line_ending).into());
+            }
+        }
+        copy
+    }
+
     /// Writes the files below another folder.
     pub(crate) fn write_to(&self, root: &Path) -> Result<()> {
         self.files.iter().try_for_each(|(file, bytes)| paths::write(&root.join(file), bytes))
@@ -213,26 +238,37 @@ impl Snapshot {
     /// The code and the manifests below a folder, except hidden ones and what cargo has built;
     /// `None` if the folder has too many entries.
     fn list(&self, folder: &Path) -> Option<Vec<PathBuf>> {
+        if !self.about(folder).is_some_and(|it| it.is_dir()) {
+            return Some(Vec::new());
+        }
+
+        let top = self.root.join(folder);
+        let walk = WalkDir::new(&top).follow_links(self.links == Links::Follow);
+        let mut entries = walk.sort_by_file_name().into_iter();
+
         let (mut files, mut room) = (Vec::new(), ENTRIES_MAX);
-        let mut open = vec![folder.to_owned()];
-        while let Some(folder) = open.pop() {
-            let path = self.root.join(&folder);
-            let is_built =
-                folder.ends_with("target") && path.with_file_name(manifest::FILE).exists();
-            if is_built || !self.about(&folder).is_some_and(|it| it.is_dir()) || leads_back(&path) {
-                continue;
-            }
-            for entry in fs::read_dir(path).into_iter().flatten().flatten() {
-                room = room.checked_sub(1)?;
-                let (name, path) = (entry.file_name(), folder.join(entry.file_name()));
-                if name.as_encoded_bytes().starts_with(b".") || self.others.contains(&path) {
-                    continue;
+        while let Some(entry) = entries.next() {
+            room = room.checked_sub(1)?;
+
+            // A broken link is listed too, because its target may appear later.
+            let (whole, is_directory) = match &entry {
+                Ok(entry) => (Some(entry.path()), entry.file_type().is_dir()),
+                Err(error) => (error.path(), false),
+            };
+            let Some(whole) = whole else { continue };
+            let path = PathBuf::from_iter(folder.iter().chain(whole.strip_prefix(&top).ok()?));
+
+            let name = path.file_name().unwrap_or_default();
+            let is_hidden = name.as_encoded_bytes().starts_with(b".");
+            let is_left_out = whole != top && (is_hidden || self.others.contains(&path));
+
+            if is_directory {
+                let is_built = name == "target" && whole.with_file_name(manifest::FILE).exists();
+                if is_left_out || is_built || leads_back(whole) {
+                    entries.skip_current_dir();
                 }
-                if self.is_code(&path) || name == manifest::FILE {
-                    files.push(path);
-                } else if entry.file_type().is_ok_and(|it| !it.is_file()) {
-                    open.push(path);
-                }
+            } else if !is_left_out && (self.is_code(&path) || name == manifest::FILE) {
+                files.push(path);
             }
         }
         Some(files)
@@ -292,7 +328,8 @@ mod tests {
 
     #[test]
     fn only_the_files_of_the_program_make_a_new_version() {
-        let root = std::env::temp_dir().join(format!("splitbrain-snapshot-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let home = root.join("exercises/echo");
         let take = |links| Snapshot::of(&root, &crate::folder::exercises()[0], links);
         let check = |file: &str, text: &str, counts: bool| {
@@ -320,6 +357,5 @@ mod tests {
         let large = take(Links::Follow);
         assert!(large.check_size().unwrap_err().to_string().contains("words.txt is too large"));
         assert!(large.is_current());
-        fs::remove_dir_all(root).unwrap();
     }
 }

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-use super::edition::Edition;
 use super::paths;
 use crate::folder::{Files, Folder};
 use crate::kind::Package;
 use crate::layout::file_name;
+use crate::project::Stage;
 use crate::shop::Language;
 
 pub(crate) fn write(root: &Path, folder: &Folder) -> Result<()> {
@@ -34,18 +34,17 @@ pub(crate) fn refresh(root: &Path, folder: &Folder, backup: &Path) -> Result<boo
 }
 
 /// Our solution, with paths relative to the directory that the learner works in.
-pub(crate) fn reference(folder: &Folder, language: Language, edition: Edition) -> Files {
+pub(crate) fn reference(folder: &Folder, language: Language) -> Files {
     match folder.kind.package {
         Package::Exercises => [(file_name(folder.name), folder.solution.into())].into(),
         Package::Shop => folder.shop_solution(language),
-        Package::Store => folder.stage().map(|stage| edition.solution(stage)).unwrap_or_default(),
+        Package::Store => folder.stage().map(Stage::ours).unwrap_or_default(),
     }
 }
 
 fn files(root: &Path, folder: &Folder) -> Vec<(PathBuf, String)> {
     let home = root.join(&folder.layout.solution_home);
-    let edition = Edition::in_lab(root, folder);
     let languages = folder.kind.languages.iter();
-    let files = languages.flat_map(|language| reference(folder, *language, edition));
+    let files = languages.flat_map(|language| reference(folder, *language));
     files.map(|(file, text)| (home.join(file), text)).collect()
 }

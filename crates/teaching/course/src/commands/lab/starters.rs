@@ -7,12 +7,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use splitbrain_core::Fingerprint;
 
-use super::edition::is_separator;
 use super::paths;
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
+use crate::migration::is_released_starter;
 use crate::project::{STORE, project};
 use crate::shop::{self, Language};
 
@@ -42,7 +41,7 @@ pub(crate) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result
     }
     for mut files in programs {
         files.retain(|(file, current)| read(file).replace("\r\n", "\n") != *current);
-        if files.iter().all(|(file, _)| is_released(file, &read(file))) {
+        if files.iter().all(|(file, _)| is_released_starter(file, &read(file))) {
             files.iter().try_for_each(|(file, text)| paths::write(&root.join(file), text))?;
         }
     }
@@ -52,7 +51,7 @@ pub(crate) fn update(root: &Path, has_medal: &dyn Fn(&Folder) -> bool) -> Result
 /// A paragraph that points to the current starter code, if `markdown` mentions a name from it that
 /// the learner's `code` lacks. Otherwise, it is empty.
 pub(crate) fn note(folder: &Folder, code: &str, markdown: &str) -> String {
-    if is_released(&paths::source(folder), code) {
+    if is_released_starter(&paths::source(folder), code) {
         return String::new();
     }
     let (provided, own) = (names(folder.skeleton), names(code));
@@ -70,39 +69,49 @@ pub(crate) fn note(folder: &Folder, code: &str, markdown: &str) -> String {
 
 fn names(code: &str) -> BTreeSet<&str> {
     let lines = code.lines().filter_map(|line| line.split("//").next());
-    let words = lines.flat_map(|line| line.split(is_separator));
+    let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'));
     words.filter(|word| word.starts_with(char::is_alphabetic)).collect()
-}
-
-/// Whether an earlier release created this file in a lab with exactly these contents.
-pub(crate) fn is_released(file: &Path, text: &str) -> bool {
-    let hash = Fingerprint::of(&text.replace("\r\n", "\n")).0;
-    let entry = format!("{hash:016x} {}", file.display());
-    let known = splitbrain_sources::text("course/legacy/starters.txt");
-    known.expect("the file is embedded").lines().any(|line| line == entry)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::lab::edition::Edition;
+
+    /// `src/server.rs`, as the first edition of the store provided it.
+    const OLD_SERVER: &str = r#"//! Stage 7: the store on real sockets and files. Its modules go into the folder `server`.
+
+use std::process::ExitCode;
+
+pub fn main() -> ExitCode {
+    // TODO: read the options in `std::env::args().skip(2)`.
+    // TODO: open `crate::log::Log` on real files, and give its records to
+    //       `splitbrain::store::host::Host::<crate::node::Machine>::start`.
+    // TODO: accept clients, hand their requests to the host, and do the actions that it returns.
+    eprintln!("error: the server of stage 7 is not written yet");
+    ExitCode::FAILURE
+}
+"#;
 
     #[test]
     fn starter_code_is_only_replaced_if_it_has_no_edits_and_no_medals() {
-        let root = std::env::temp_dir().join(format!("splitbrain-starters-{}", std::process::id()));
+        let skeleton = project().skeleton();
         for (edit, has_medal, expected) in [
-            ("", false, Edition::Current),
-            ("// mine", false, Edition::First),
-            ("", true, Edition::First),
+            ("", false, skeleton["src/server.rs"].as_str()),
+            ("// mine", false, OLD_SERVER),
+            ("", true, OLD_SERVER),
         ] {
-            for (file, text) in Edition::First.skeleton() {
+            let lab = tempfile::tempdir().unwrap();
+            let store = lab.path().join(STORE);
+            for (file, text) in &skeleton {
                 let edit = if file == "src/log.rs" { edit } else { "" };
-                paths::write(&root.join(STORE).join(file), text + edit).unwrap();
+                paths::write(&store.join(file), text.clone() + edit).unwrap();
             }
-            update(&root, &|_| has_medal).unwrap();
-            let node = fs::read_to_string(root.join("store/src/node.rs")).unwrap();
-            assert_eq!(node, expected.skeleton()["src/node.rs"], "{edit:?}, {has_medal}");
+            paths::write(&store.join("src/server.rs"), OLD_SERVER).unwrap();
+
+            update(lab.path(), &|_| has_medal).unwrap();
+
+            let server = fs::read_to_string(store.join("src/server.rs")).unwrap();
+            assert_eq!(server, expected, "{edit:?}, {has_medal}");
         }
-        fs::remove_dir_all(root).unwrap();
     }
 }

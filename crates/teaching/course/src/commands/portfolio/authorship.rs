@@ -16,13 +16,13 @@ use splitbrain_core::Fingerprint;
 use splitbrain_term::text::count;
 
 use super::tokens::{self, Token};
-use crate::commands::lab::edition::{Edition, archive};
 use crate::commands::lab::snapshot::{Links, Snapshot};
 use crate::commands::lab::{solutions, starters};
 use crate::commands::store::{carried_raft, provided};
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
-use crate::project::{STORE, project};
+use crate::migration::excerpts;
+use crate::project::{STORE, design_note, project};
 
 /// Fewer equal tokens in a row are a coincidence. These are about two lines.
 const ROW: usize = 24;
@@ -31,9 +31,8 @@ const ROW_OF_WORDS: usize = 6;
 
 /// The token sequences in all of the course's code for the store.
 static STORE_HASHES: LazyLock<BTreeSet<u64>> = LazyLock::new(|| {
-    let stages = project().stages.iter().flat_map(|stage| Edition::ALL.map(|it| (it, stage)));
-    let versions = stages.flat_map(|(it, stage)| [it.interface(stage), it.solution(stage)]);
-    let files = versions.chain(Edition::ALL.map(Edition::skeleton)).flatten();
+    let versions = project().stages.iter().flat_map(|stage| [stage.interface(), stage.ours()]);
+    let files = versions.chain([project().skeleton()]).flatten();
     let files = BTreeSet::from_iter(files.filter(|it| it.0.ends_with(".rs")).map(|it| it.1));
     // A store may have started out as the learner's Raft.
     let raft = exercises().iter().filter(|it| it.name == carried_raft::EXERCISE);
@@ -60,7 +59,7 @@ impl Share {
         let mut ours = BTreeSet::new();
         for &language in folder.kind.languages {
             ours.extend(starters::files(folder, language).into_iter().map(|(_, text)| text));
-            ours.extend(solutions::reference(folder, language, Edition::Current).into_values());
+            ours.extend(solutions::reference(folder, language).into_values());
         }
         let files = program.files.keys().filter(|it| program.is_code(it));
         let known = &hashes(ours.iter().map(String::as_str)) | &hashes(excerpts(folder.name));
@@ -91,11 +90,6 @@ impl Share {
     pub(super) fn percent(self) -> u64 {
         100 * self.own / self.all.max(1)
     }
-}
-
-/// The code that earlier releases provided for an exercise, where it differs by more than names.
-fn excerpts(exercise: &str) -> impl Iterator<Item = &'static str> {
-    archive("excerpts.txt").filter(move |(name, _)| *name == exercise).map(|(_, code)| code)
 }
 
 fn hashes<'a>(files: impl Iterator<Item = &'a str>) -> BTreeSet<u64> {
@@ -136,7 +130,7 @@ pub(super) fn is_our_text(text: &str) -> bool {
         let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
         Vec::from_iter(words.map(str::to_lowercase))
     };
-    let notes = Edition::ALL.map(|edition| edition.design_note("solution")).concat();
+    let notes = String::from_iter(excerpts("solution/DESIGN.md").chain([design_note("solution")]));
     let (own, ours) = (words(text), words(&notes));
     let known: BTreeSet<&[String]> = ours.windows(ROW_OF_WORDS).collect();
     let copied = own.windows(ROW_OF_WORDS).enumerate().filter(|(_, row)| known.contains(row));
@@ -185,13 +179,12 @@ mod tests {
 
     #[test]
     fn the_first_edition_is_credited_to_the_course() {
-        for stage in &project().stages {
-            for files in [Edition::First.interface(stage), Edition::First.solution(stage)] {
-                let share = Share::count(files.values().map(String::as_str), &STORE_HASHES);
-                assert!(share.all > 0 && share.own == 0, "{}: {share:?}", stage.name);
-            }
-        }
-        assert!(is_our_text(Edition::First.design_note("solution")));
+        let code = "let (present, applied, is_gone) = (self.round, self.applied, next <= \
+                    self.log.base.index);\nlet Some(progress) = self.hear(from, round) else { return };";
+        assert_eq!(Share::count([code].into_iter(), &STORE_HASHES).own, 0);
+        assert!(percent(&[code.into()]) > 0, "today's solution is written differently");
+
+        assert!(is_our_text("A dead machine is replaced only when an operator says so."));
     }
 
     #[test]

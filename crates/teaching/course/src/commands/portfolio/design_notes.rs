@@ -6,12 +6,13 @@ use std::ops::Range;
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, ensure};
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use pulldown_cmark::{Event, LinkType, Tag, TagEnd};
 
 use super::markdown::{parser, text};
-use crate::commands::lab::edition::Edition;
 use crate::commands::lab::placeholders;
-use crate::project::STORE;
+use crate::migration::excerpts;
+use crate::project::{STORE, design_note};
 
 pub(super) const FILE: &str = "store/DESIGN.md";
 /// The headings of the quoted sections.
@@ -27,7 +28,8 @@ pub(super) fn sections(root: &Path) -> Result<[String; 2]> {
 
 /// The design note as it may be published.
 pub(super) fn without_placeholders(root: &Path) -> Result<Option<String>> {
-    let templates = Edition::ALL.map(|edition| edition.design_note("skeleton")).concat();
+    let templates =
+        String::from_iter(excerpts("skeleton/DESIGN.md").chain([design_note("skeleton")]));
     Ok(read(root, FILE)?.map(|it| placeholders::remove(&it, &templates)))
 }
 
@@ -139,11 +141,19 @@ pub(super) fn resolved(folder: &str, address: &str) -> String {
 
 /// What follows a link's text, such as `](store/a.png)`.
 fn link_end(address: &str, title: &str) -> String {
-    let encoded = |letter: char| {
-        let is_plain = !letter.is_ascii_control() && !" ()<>\\|\"`".contains(letter);
-        if is_plain { letter.into() } else { format!("%{:02X}", u32::from(letter)) }
-    };
-    let address: String = address.chars().map(encoded).collect();
+    // These would end the link, or the table cell around it.
+    const ENCODED: &AsciiSet = &CONTROLS
+        .add(b' ')
+        .add(b'(')
+        .add(b')')
+        .add(b'<')
+        .add(b'>')
+        .add(b'\\')
+        .add(b'|')
+        .add(b'"')
+        .add(b'`');
+
+    let address = utf8_percent_encode(address, ENCODED);
     if title.is_empty() {
         return format!("]({address})");
     }
@@ -164,16 +174,16 @@ mod tests {
 
     #[test]
     fn the_skeleton_says_nothing() {
-        assert_eq!(sections_of(Edition::Current.design_note("skeleton")).unwrap(), ["", ""]);
+        assert_eq!(sections_of(design_note("skeleton")).unwrap(), ["", ""]);
     }
 
     #[test]
     fn a_placeholder_is_not_quoted() {
-        let root = std::env::temp_dir().join(format!("splitbrain-note-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let note = "## Architecture\nOne Raft group.\n\nTODO: draw it\n## Guarantees\nComing soon.";
         crate::commands::lab::paths::write(&root.join(FILE), note).unwrap();
         assert_eq!(sections(&root).unwrap(), ["One Raft group.", ""]);
-        fs::remove_dir_all(root).unwrap();
     }
 
     #[test]

@@ -181,7 +181,8 @@ mod tests {
 
     #[test]
     fn placeholders_are_left_out_and_make_a_postmortem_a_draft() {
-        let root = std::env::temp_dir().join(format!("splitbrain-draft-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let file = Path::new(postmortem::FILE);
         let publish = |cause: &str, fix: &str| {
             paths::write(&root.join(file), format!("## Cause\n{cause}\n## Fix\n{fix}")).unwrap();
@@ -193,7 +194,6 @@ mod tests {
         assert_eq!(publish("A lock queue.", "TBD"), (Some(draft), true));
         let finished = format!("{cause}\n\n#### Fix\n\nA timeout.");
         assert_eq!(publish("A lock queue.", "A timeout."), (Some(finished), false));
-        std::fs::remove_dir_all(root).unwrap();
     }
 
     #[test]

@@ -10,10 +10,11 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use pulldown_cmark::{Event, LinkType, Tag};
 use splitbrain_search::runs::RUNS;
 use splitbrain_term::text::shown;
+use walkdir::WalkDir;
 
 use super::repository::IgnoreRules;
 use super::{PAGE, design_notes, markdown};
@@ -146,16 +147,20 @@ fn check(root: &Path, address: &str, anchors: &[String], rules: &IgnoreRules<'_>
 fn files_at(root: &Path, path: &str) -> Result<Vec<String>> {
     let is_symlink = |ancestor: &Path| ancestor != "" && root.join(ancestor).is_symlink();
     ensure!(!Path::new(path).ancestors().any(is_symlink), "symlinks are not followed");
+
     let target = root.join(path);
-    if target.is_file() {
-        return Ok(vec![path.to_owned()]);
-    }
-    let Ok(entries) = fs::read_dir(target) else { bail!("there is no such file") };
+    ensure!(target.is_file() || target.is_dir(), "there is no such file");
+
     let mut files = Vec::new();
-    for entry in entries {
-        let child = format!("{path}/{}", entry?.file_name().to_string_lossy());
-        files.extend(files_at(root, &child).unwrap_or_default());
+    for entry in WalkDir::new(&target).sort_by_file_name().into_iter().flatten() {
+        if entry.file_type().is_file() {
+            let below = entry.path().strip_prefix(&target)?.iter();
+            files.push(
+                below.fold(path.to_owned(), |file, name| format!("{file}/{}", name.display())),
+            );
+        }
     }
+
     ensure!(!files.is_empty(), "the directory has no files");
     Ok(files)
 }

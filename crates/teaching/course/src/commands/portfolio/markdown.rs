@@ -5,11 +5,11 @@
 //!             an `img`, where no script of it runs.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd, html};
 use splitbrain_checkers::show::place::escaped;
 use splitbrain_term::text::shown;
@@ -218,15 +218,8 @@ fn is_safe(address: &str) -> bool {
 
 /// The name of the file at an address, in which `%20` is a space.
 pub(super) fn file_at(address: &str) -> Option<String> {
-    let mut pieces = address.split(['?', '#']).next()?.split('%');
-    let mut name = pieces.next()?.as_bytes().to_vec();
-    for piece in pieces {
-        match piece.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => name.extend([byte].into_iter().chain(piece.bytes().skip(2))),
-            None => name.extend([b'%'].into_iter().chain(piece.bytes())),
-        }
-    }
-    String::from_utf8(name).ok()
+    let name = percent_decode_str(address.split(['?', '#']).next()?);
+    name.decode_utf8().ok().map(String::from)
 }
 
 /// A picture of the lab folder as a `data:` address.
@@ -248,15 +241,18 @@ fn embedded(root: &Path, address: &str) -> Option<String> {
 
 /// The address that contains these bytes.
 pub(super) fn data(kind: &str, bytes: &[u8]) -> String {
-    let mut address = format!("data:{kind},");
-    for &byte in bytes {
-        if byte.is_ascii_alphanumeric() || b"-./:;=(),".contains(&byte) {
-            address.push(byte.into());
-        } else {
-            _ = write!(address, "%{byte:02X}");
-        }
-    }
-    address
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'.')
+        .remove(b'/')
+        .remove(b':')
+        .remove(b';')
+        .remove(b'=')
+        .remove(b'(')
+        .remove(b')')
+        .remove(b',');
+
+    format!("data:{kind},{}", percent_encode(bytes, ENCODED))
 }
 
 #[cfg(test)]

@@ -9,7 +9,6 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
-use crate::commands::lab::edition::Edition;
 use crate::commands::lab::snapshot::Snapshot;
 
 #[derive(Deserialize)]
@@ -70,8 +69,7 @@ impl Mechanism {
                 && file.to_string_lossy().chars().all(is_plain)
         };
         let files = || store.files.keys().filter(is_candidate);
-        let spellings = Edition::ALL.map(|edition| edition.translate_code(&self.code));
-        let is_match = |line: &str| spellings.iter().any(|code| line.contains(code));
+        let is_match = |line: &str| line.contains(&self.code);
         let line = files().find_map(|file| {
             let at = store.text(file).lines().position(is_match)?;
             // If the function opens with leftover instructions, link to the code below them.
@@ -114,11 +112,9 @@ mod tests {
             };
             let stage = step.stage().unwrap();
             assert!(stage.modules.contains(module), "{test}");
-            for edition in Edition::ALL {
-                let interface: String = edition.interface(stage).into_values().collect();
-                let code = edition.translate_code(code);
-                assert_eq!(interface.matches(&code).count(), 1, "{test}: {code}");
-            }
+
+            let interface: String = stage.interface().into_values().collect();
+            assert_eq!(interface.matches(code).count(), 1, "{test}: {code}");
         }
     }
 }

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::commands::lab::edition::{Edition, archive};
 use crate::commands::lab::snapshot::Snapshot;
 use crate::commands::store::provided::MAIN;
 use crate::folder::Folder;
-use crate::project::{Files, STORE, project};
+use crate::migration::excerpts;
+use crate::project::{Files, STORE, Stage, project};
 
 /// The start of the line that silences warnings about stubs. Its ending has varied by release.
 const UNUSED: &str = "#![allow(unused)] // delete this line";
@@ -40,8 +40,8 @@ fn edit(store: &mut Snapshot, change: impl Fn(bool, &str) -> String) {
 
 /// The lines of the TODO comments for finished steps, without their indentation.
 fn finished_comments(is_done: &dyn Fn(&Folder) -> bool) -> BTreeSet<String> {
-    let versions = interfaces().chain(Edition::ALL.map(Edition::skeleton));
-    let excerpts = archive("excerpts.txt").map(|(_, text)| text.into());
+    let versions = interfaces().chain([project().skeleton()]);
+    let excerpts = excerpts(STORE).map(String::from);
     let mut comments = BTreeSet::new();
     for text in versions.flat_map(Files::into_values).chain(excerpts) {
         let mut is_finished = false;
@@ -59,7 +59,7 @@ fn finished_comments(is_done: &dyn Fn(&Folder) -> bool) -> BTreeSet<String> {
 }
 
 fn interfaces() -> impl Iterator<Item = Files> {
-    project().stages.iter().flat_map(|stage| Edition::ALL.map(|edition| edition.interface(stage)))
+    project().stages.iter().map(Stage::interface)
 }
 
 fn without(text: &str, comments: &BTreeSet<String>) -> String {

@@ -12,7 +12,6 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use splitbrain_scaling::MODEL_VERSION;
 use splitbrain_term::text::{count, plural, shown};
 use splitbrain_term::write_out;
 
@@ -93,8 +92,7 @@ impl Design {
         let metadata = path.metadata()?;
         ensure!(metadata.is_file(), "it is not a regular file");
         ensure!(metadata.len() <= NOTE_BYTES_MAX, "it is larger than {} kB", NOTE_BYTES_MAX >> 10);
-        let DesignNote { code, model, reasoning } = DesignNote::parse(fs::read(path)?)?;
-        let is_outdated = model < MODEL_VERSION;
+        let DesignNote { code, is_outdated, reasoning } = DesignNote::parse(fs::read(path)?)?;
         Ok(Self { file: file.into(), reasoning, is_outdated, run: Run::simulate(&code)? })
     }
 
@@ -241,7 +239,7 @@ pub(super) fn verify(
 fn check(claim: &DesignClaim, design: &Design, is_same_version: bool) -> Result<Option<String>> {
     let actual = &design.run.claim;
     // This version would never have written such a claim.
-    let is_outdated = claim.model < MODEL_VERSION && !is_same_version;
+    let is_outdated = claim.is_outdated() && !is_same_version;
     if claim.is_win() && !actual.is_win() {
         ensure!(is_outdated, "a win is claimed, but the design loses");
         return Ok(None);

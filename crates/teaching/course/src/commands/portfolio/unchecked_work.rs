@@ -48,7 +48,8 @@ mod tests {
 
     #[test]
     fn edited_code_is_graded_but_starter_code_is_not() {
-        let root = std::env::temp_dir().join(format!("splitbrain-edits-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let (lab, echo) = (Lab { root: root.clone(), state: State::default() }, &exercises()[0]);
         let file = root.join(paths::source(echo));
         paths::write(&root.join(paths::LIBRARY).join("fingerprint"), "").unwrap();
@@ -69,6 +70,5 @@ mod tests {
         paths::write(&root.join("store/src/log.rs"), "mine").unwrap();
         assert!(may_be_solved(&lab, steps[1], &steps[..1]));
         assert!(!may_be_solved(&lab, steps[2], &steps[..1]));
-        fs::remove_dir_all(root).unwrap();
     }
 }

@@ -175,7 +175,7 @@ mod tests {
 
     fn lab_at(current: &str) -> Lab {
         let state = State { current: current.into(), ..State::default() };
-        Lab { root: std::env::temp_dir().join("splitbrain-none"), state }
+        Lab { root: "/nowhere".into(), state }
     }
 
     #[test]
@@ -215,7 +215,8 @@ mod tests {
 
     #[test]
     fn a_star_is_a_medal_of_the_present_program() {
-        let root = std::env::temp_dir().join(format!("splitbrain-stars-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let (echo, mut lab) =
             (&exercises()[0], Lab { root: root.clone(), state: State::default() });
         lab.state.current = echo.name.into();
@@ -244,6 +245,5 @@ mod tests {
         assert_eq!(stars(), "ooo");
         fs::remove_file(folder.join("module.rs")).unwrap();
         assert_eq!(stars(), "*oo");
-        fs::remove_dir_all(&root).unwrap();
     }
 }

@@ -50,9 +50,9 @@ pub(super) fn install(
             Err(rejection) => return Ok(Some(rejection)),
         };
         remove_oldest(&programs)?;
-        let draft = program.with_extension("new");
+        let draft = tempfile::NamedTempFile::new_in(&programs)?.into_temp_path();
         fs::copy(executable, &draft)?;
-        fs::rename(draft, &program)?;
+        draft.persist(&program)?;
     }
     fs::copy(program, directory.join(SHOP)).context("failed to copy the compiled shop")?;
     Ok(None)

@@ -6,7 +6,7 @@
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::fs::DirBuilderExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use etcetera::BaseStrategy;
@@ -14,6 +14,7 @@ use splitbrain_core::Fingerprint;
 
 use super::directory::{JOURNAL, Shift};
 use super::journal::{Entry, Journal};
+use crate::commands::lab::paths::replace;
 
 /// Appends to a journal and to its copy.
 pub(super) struct Recorder {
@@ -72,16 +73,4 @@ pub(super) fn cache(shift: &Shift) -> Result<PathBuf> {
         format!("failed to create {}; set XDG_CACHE_HOME to another directory", directory.display())
     })?;
     Ok(directory)
-}
-
-/// Replaces a file atomically, and leaves it open for appending.
-fn replace(path: &Path, text: &str) -> Result<File> {
-    let new = path.with_extension("new");
-    _ = fs::remove_file(&new);
-    let written = File::create_new(&new).and_then(|mut file| {
-        file.write_all(text.as_bytes())?;
-        file.sync_data()?;
-        fs::rename(&new, path).map(|()| file)
-    });
-    written.with_context(|| format!("failed to write {}", path.display()))
 }

@@ -64,11 +64,7 @@ impl History {
         lock.lock()?;
         let mut history = Self::read(root)?;
         let result = change(&mut history);
-        let new = root.join(FILE).with_extension("new");
-        // In someone else's lab, this could be a link to any file.
-        _ = fs::remove_file(&new);
-        paths::write(&new, serde_json::to_string_pretty(&history)? + "\n")?;
-        fs::rename(new, root.join(FILE))?;
+        paths::replace(&root.join(FILE), &(serde_json::to_string_pretty(&history)? + "\n"))?;
         Ok(result)
     }
 

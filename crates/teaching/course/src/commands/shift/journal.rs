@@ -13,7 +13,6 @@ use splitbrain_term::text::shown;
 use super::code::Code;
 use super::diagnosis::{CAUSES_MAX, Diagnosis, EVIDENCE_MAX};
 use super::history::Assistance;
-use super::seeds;
 use crate::shop::Language;
 
 /// The machines that the learner may restart.
@@ -23,7 +22,6 @@ pub(super) const WAIT_SECONDS_MAX: u64 = 90;
 pub(super) const TEXT_BYTES_MAX: usize = 64 << 10;
 
 const FORMAT: &str = "splitbrain-shift";
-/// Version 2 adds the language and the diagnosis. A shift that needs neither uses version 1.
 const VERSION: u64 = 2;
 const BYTES_MAX: usize = 16 << 20;
 const ENTRIES_MAX: usize = 10_000;
@@ -107,12 +105,17 @@ pub(super) enum Action {
 
 impl Journal {
     pub(super) fn new(seed: u64, language: Language) -> Result<Self> {
-        let mut header = Header { format: FORMAT.into(), version: 1, seed, language: None };
-        if language == Language::Rust || seeds::is_varied(seed) {
-            header.version = VERSION;
-            header.language = Some(language);
-        }
-        Ok(Self { text: serde_json::to_string(&header)? + "\n", language, entries: Vec::new() })
+        let header =
+            Header { format: FORMAT.into(), version: VERSION, seed, language: Some(language) };
+        Self::with_header(&header)
+    }
+
+    /// A result has a hash of the journal's text, so an old journal keeps its header.
+    fn with_header(header: &Header) -> Result<Self> {
+        // Version 1 names no language, because there was only the JavaScript shop.
+        let language = header.language.unwrap_or(Language::JavaScript);
+
+        Ok(Self { text: serde_json::to_string(header)? + "\n", language, entries: Vec::new() })
     }
 
     pub(super) fn parse(bytes: &[u8], seed: u64) -> Result<Self> {
@@ -128,7 +131,7 @@ impl Journal {
             header.version
         );
         ensure!(header.seed == seed, "it belongs to seed {}", header.seed);
-        let mut journal = Self::new(seed, header.language.unwrap_or(Language::JavaScript))?;
+        let mut journal = Self::with_header(&header)?;
         for (number, line) in (2..).zip(lines) {
             // The error may quote the file, which must not control the terminal.
             serde_json::from_str(line)
@@ -288,7 +291,9 @@ mod tests {
     const HEADER: &str = "{\"format\":\"splitbrain-shift\",\"version\":1,\"seed\":7}\n";
 
     fn random_journal(rng: &mut Rng) -> Journal {
-        let mut journal = Journal::new(7, Language::JavaScript).unwrap();
+        let mut journal = Journal::parse(HEADER.as_bytes(), 7).unwrap();
+        assert_eq!((&*journal.text, journal.language), (HEADER, Language::JavaScript));
+
         for at_ms in 0..rng.below(12) {
             let pieces = ["psql", " ", "\n", "\r\n", "\"", "\\", "é", "💥", "\x1b[2J", "}"];
             let text: String = (0..rng.below(9)).map(|_| *rng.pick(&pieces)).collect();

@@ -1,7 +1,7 @@
 //! A line on the terminal that says what the learner is waiting for.
 
 use splitbrain_search::Session;
-use splitbrain_term::write_err;
+use splitbrain_term::show_status;
 
 use crate::commands::{page_columns, wrap};
 
@@ -34,6 +34,6 @@ pub(super) fn clock(ms: u64) -> String {
 
 fn draw(line: &str) {
     if Session::here(false).progress {
-        _ = write_err(&format!("\r\x1b[2K{line}"));
+        show_status(line);
     }
 }

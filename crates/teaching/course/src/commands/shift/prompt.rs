@@ -76,7 +76,7 @@ pub(super) fn watch(
     }
     let typed = journal.entries.iter().filter_map(|it| it.action.label());
     // The label of a command with several lines cannot be run.
-    let input = Input::new(typed.filter(|it| !it.contains("\\n")).collect(), stop);
+    let input = Input::new(&Vec::from_iter(typed.filter(|it| !it.contains("\\n"))), stop)?;
     let recorder = Recorder::open(shift, journal)?;
     print(&screens::welcome(shift, &workspace.scenario, &outage.audit, &recorder.journal))?;
     if outage.audit.has_diverged {

@@ -93,7 +93,7 @@ impl Build<'_> {
         attempt(&mut node, self.stop, |errors| {
             let own = errors.lines().take_while(|line| !line.starts_with("    at "));
             let error = printable(&String::from_iter(own.map(|line| format!("{line}\n"))));
-            Outcome::Refused(Refused { errors: vec![error] })
+            Outcome::Refused(Refused { errors: vec![error], diagnostics: Vec::new() })
         })
     }
 }

@@ -10,11 +10,11 @@ use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Attempts, Graded, Grader, Learner, Standing};
 use splitbrain_search::runs;
 use splitbrain_sim::measures::{Amount, Reading};
+use splitbrain_term::terminal_columns;
 use splitbrain_term::text::plural;
 
 use super::screen::Screen;
 use super::system_test::{Calm, Found, Runs, Test, Told};
-use crate::commands::columns;
 use crate::commands::grading::foreign::printable;
 use crate::commands::grading::job::Job;
 use crate::commands::grading::outcome::{NO_VERDICT, Outcome, Step};
@@ -46,7 +46,7 @@ impl Job<'_> {
         stop: &AtomicBool,
         tell: &(dyn Fn(Step) + Sync),
     ) -> Outcome {
-        let (columns, medals) = (columns().unwrap_or(COLUMNS), self.lab.held(self.folder));
+        let (columns, medals) = (terminal_columns().unwrap_or(COLUMNS), self.lab.held(self.folder));
         let (Self { exercise, prove, style, .. }, learner) = (self, &Learner { columns, medals });
         let grader =
             &Grader { exercise, learner, prove: *prove, threads: 1, shrink: 0, style: *style };

@@ -11,10 +11,11 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 
-use super::interface;
+use super::{interface, upgrade};
 use crate::commands::lab::backups::{KEPT, move_all, swap};
-use crate::commands::lab::{Adoption, Lab, generated_files, paths, starters};
+use crate::commands::lab::{Adoption, Lab, paths};
 use crate::commands::say;
+use crate::migration::is_released_starter;
 use crate::project::{Files, STORE, Stage, project};
 
 #[derive(Args, Debug)]
@@ -37,6 +38,8 @@ pub struct Adopt {
 pub fn adopt(options: &Adopt) -> Result<u8> {
     let mut lab = Lab::here()?;
     let stage = find(&options.stage)?;
+    upgrade::run_if_trusted(&mut lab)?;
+
     say(&match options {
         Adopt { undo: true, .. } => undo(&mut lab, stage)?,
         Adopt { interface: true, .. } => interface::take(&mut lab, stage)?,
@@ -91,7 +94,7 @@ fn replace(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
     let main = paths::source(current);
     let text = fs::read_to_string(lab.root.join(&main)).unwrap_or_default();
     let is_skeleton = project().skeleton().get("src/main.rs") == Some(&text);
-    if !is_skeleton && !starters::is_released(&main, &text) {
+    if !is_skeleton && !is_released_starter(&main, &text) {
         _ = writeln!(
             said,
             "You modified {}; make sure it uses the names from our version.",
@@ -126,7 +129,6 @@ fn undo(lab: &mut Lab, stage: &Stage) -> Result<String> {
     move_all(&lab.root.join(own), &lab.root.join(STORE), &paths)?;
     lab.state.adopted.remove(at);
     lab.save()?;
-    generated_files::write_stages(&lab.root)?;
     Ok(format!(
         "Restored the module {} to its state before you adopted {name}.\nThe replaced version is \
          in {}.\n",

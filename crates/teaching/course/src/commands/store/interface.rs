@@ -1,17 +1,17 @@
 //! `splitbrain adopt STAGE --interface`: adds a stage's types and stubs to the learner's code.
 //!
 //! Each interface extends the previous one, and the difference is applied to the learner's files
-//! with a three-way merge (see `merge.rs`). Both interfaces come from the edition that the learner
-//! started with, so the difference never includes renames.
+//! with a three-way merge (see `merge.rs`).
 
 use std::fmt::Write as _;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 use super::merge::{CONFLICT, merged};
 use crate::commands::lab::backups::swap;
-use crate::commands::lab::edition::{Base, Edition, stage_files};
+use crate::commands::lab::snapshot::Snapshot;
 use crate::commands::lab::{Adoption, Lab, paths};
+use crate::migration::first_edition::FirstEdition;
 use crate::project::{Files, STORE, Stage, project};
 
 /// Empty functions do not use their arguments.
@@ -25,8 +25,14 @@ pub(crate) fn take(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
     let first = stage.steps.first().context("the stage has no steps")?;
     let snapshot = lab.snapshot(first);
     snapshot.check_size()?;
+
     let own = stage_files(&snapshot, stage);
-    let base = Base::detect(&own, stage);
+    ensure!(
+        FirstEdition::detect(&own).is_none(),
+        "cannot add this interface until your store has been updated"
+    );
+
+    let base = stage.base_of(&own);
     let files = files(&own, base, stage);
     let kept = swap(&lab.root, &Vec::from_iter(stage.paths()), &files, "interface")?;
     let (name, kept) = (stage.name.clone(), kept.display().to_string());
@@ -60,12 +66,20 @@ pub(crate) fn take(lab: &mut Lab, stage: &'static Stage) -> Result<String> {
     Ok(said)
 }
 
+/// The learner's files for a stage's modules, by their paths in the package.
+fn stage_files(code: &Snapshot, stage: &Stage) -> Files {
+    let files = code.files.keys().filter_map(|file| {
+        let path = file.strip_prefix(STORE).ok().filter(|path| stage.owns(path))?;
+        Some((path.display().to_string(), code.text(file).replace("\r\n", "\n")))
+    });
+    files.collect()
+}
+
 /// The interface of a stage, with the learner's changes to that of `base`.
-fn files(own: &Files, base: Option<Base>, stage: &Stage) -> Files {
-    let edition = base.map_or(Edition::Current, |base| base.edition);
-    let mut files = edition.interface(stage);
-    if let Some(Base { stage: base, .. }) = base {
-        let (old, new) = (edition.interface(base), std::mem::replace(&mut files, own.clone()));
+fn files(own: &Files, base: Option<&Stage>, stage: &Stage) -> Files {
+    let mut files = stage.interface();
+    if let Some(base) = base {
+        let (old, new) = (base.interface(), std::mem::replace(&mut files, own.clone()));
         for (file, text) in new.into_iter().filter(|_| base.number < stage.number) {
             let [old, own] = [&old, own].map(|it| it.get(&file).map_or("", String::as_str));
             // The attribute is added back below, so that no new `mod` line can end up above it.
@@ -93,20 +107,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_interface_merges_into_the_previous_solution_of_its_edition() {
+    fn each_stage_is_detected_before_and_after_it_is_solved() {
+        for stage in &project().stages {
+            assert!(stage.base_of(&project().skeleton()).is_none(), "{}", stage.name);
+            for files in [stage.interface(), stage.ours()] {
+                assert_eq!(stage.base_of(&files).unwrap().number, stage.number);
+                assert!(FirstEdition::detect(&files).is_none(), "{}", stage.name);
+            }
+        }
+    }
+
+    #[test]
+    fn each_interface_merges_into_the_previous_solution() {
         for (before, stage) in project().stages.iter().zip(&project().stages[1..]) {
-            for edition in Edition::ALL {
-                let own = edition.solution(before);
-                let base = Base::detect(&own, stage);
-                assert_eq!(base.is_some(), stage.shares_a_module(before));
-                if base.is_none() {
-                    continue;
-                }
-                let expected = edition.version(stage, project().steps_through(before.number));
-                for (file, text) in files(&own, base, stage) {
-                    let text = text.replace(&format!("\n{UNUSED}"), "");
-                    assert!(text == expected[&file], "{}: {file}\n{text}", stage.name);
-                }
+            let own = before.ours();
+            let base = stage.base_of(&own);
+            assert_eq!(base.is_some(), stage.shares_a_module(before));
+            if base.is_none() {
+                continue;
+            }
+
+            let expected = project().version(stage.number, project().steps_through(before.number));
+            for (file, text) in files(&own, base, stage) {
+                let text = text.replace(&format!("\n{UNUSED}"), "");
+                assert!(text == expected[&file], "{}: {file}\n{text}", stage.name);
             }
         }
     }
@@ -115,7 +139,7 @@ mod tests {
     fn the_inner_attribute_stays_above_new_modules() {
         let [before, load] = [4, 5].map(|at| &project().stages[at]);
         let own = files(&Files::new(), None, before);
-        let node = &files(&own, Base::detect(&own, load), load)["src/node.rs"];
+        let node = &files(&own, load.base_of(&own), load)["src/node.rs"];
         assert!(node.find(UNUSED).unwrap() < node.find("\nmod ").unwrap(), "{node}");
     }
 }

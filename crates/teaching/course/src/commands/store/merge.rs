@@ -5,6 +5,8 @@
 
 use std::ops::Range;
 
+use similar::DiffTag;
+
 use crate::commands::lab::diff;
 
 /// The beginning of the lines that both have changed.
@@ -18,7 +20,7 @@ pub(crate) fn merged(old: &str, own: &str, new: &str) -> String {
     let lines: Vec<&str> = old.lines().collect();
     let sides = [(1, own), (0, new)].into_iter();
     let all =
-        sides.flat_map(|(side, text)| changes(old, text).into_iter().map(move |it| (side, it)));
+        sides.flat_map(|(side, text)| changes(&lines, text).into_iter().map(move |it| (side, it)));
     let mut all: Vec<(usize, Change<'_>)> = all.collect();
     all.sort_by_key(|(side, (place, _))| (place.start, place.end, *side));
     let (mut out, mut done, mut rest) = (Vec::new(), 0, &all[..]);
@@ -49,16 +51,19 @@ pub(crate) fn merged(old: &str, own: &str, new: &str) -> String {
     out.iter().chain(&lines[done..]).flat_map(|line| [line, "\n"]).collect()
 }
 
-fn changes<'a>(old: &'a str, new: &'a str) -> Vec<Change<'a>> {
-    let (mut all, mut at) = (Vec::new(), 0);
-    for row in diff::lines(old, new).chunk_by(|a, b| (a.0 == ' ') == (b.0 == ' ')) {
-        let end = at + row.iter().filter(|(sign, _)| *sign != '+').count();
-        if row[0].0 != ' ' {
-            all.push((at..end, row.iter().filter(|it| it.0 == '+').map(|it| it.1).collect()));
+fn changes<'a>(old: &[&str], new: &'a str) -> Vec<Change<'a>> {
+    let new = Vec::from_iter(new.lines());
+
+    // After `similar` has moved an insertion, its old index is stale, so count the lines instead.
+    let (mut changes, mut start) = (Vec::new(), 0);
+    for operation in diff::operations(old, &new) {
+        let end = start + operation.old_range().len();
+        if operation.tag() != DiffTag::Equal {
+            changes.push((start..end, operation.new_range().map(|index| new[index]).collect()));
         }
-        at = end;
+        start = end;
     }
-    all
+    changes
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@ pub(crate) const REQUIREMENTS: &str = "The course's server needs the types `log:
 const NODE: &str = "node";
 const SERVER: &str = "server";
 const CREDIT: &str = "// Provided by the splitbrain course.\n\n";
-/// The message in each edition of the starter code's `server.rs`.
+/// The message in the starter code's `server.rs`, which a lab may have from an earlier release.
 const PLACEHOLDERS: [&str; 2] =
     ["the server of stage 7 is not written yet", "the stage 7 server is not implemented yet"];
 
@@ -122,12 +122,10 @@ fn replace(store: &mut Snapshot, module: &str, root: &str, files: Files) -> Resu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::lab::edition::Edition;
 
     #[test]
-    fn the_placeholder_server_of_each_edition_is_recognized() {
-        for (edition, placeholder) in Edition::ALL.into_iter().zip(PLACEHOLDERS) {
-            assert!(edition.skeleton()["src/server.rs"].contains(placeholder));
-        }
+    fn the_placeholder_server_is_recognized() {
+        let server = &project().skeleton()["src/server.rs"];
+        assert!(PLACEHOLDERS.iter().any(|placeholder| server.contains(placeholder)));
     }
 }

@@ -106,7 +106,8 @@ mod tests {
 
     #[test]
     fn the_next_service_is_built_first_unless_it_is_in_javascript() {
-        let root = std::env::temp_dir().join(format!("splitbrain-plan-{}", std::process::id()));
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path().to_owned();
         let lab = Lab { root: root.clone(), state: State::default() };
         let upcoming = [Stop::Lesson(lab::find("shop-charge").unwrap())];
         let purposes = || {
@@ -116,6 +117,5 @@ mod tests {
         assert_eq!(purposes(), ["shop-charge", "cargo test", "cargo check"]);
         paths::write(&root.join("shop/charge/main.js"), "").unwrap();
         assert_eq!(purposes(), ["cargo test", "cargo check"]);
-        std::fs::remove_dir_all(&root).unwrap();
     }
 }

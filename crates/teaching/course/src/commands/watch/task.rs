@@ -5,7 +5,6 @@ use std::path::Path;
 
 use splitbrain_term::text::shown;
 
-use crate::commands::lab::edition::Edition;
 use crate::commands::lab::snapshot::Snapshot;
 use crate::commands::lab::{paths, starters};
 use crate::folder::Folder;
@@ -43,7 +42,6 @@ pub(super) fn details(folder: &Folder, snapshot: &Snapshot) -> String {
     let mut sections = folder.readme.split("\n## ");
     let section = sections.find_map(|it| it.strip_prefix(heading)?.strip_prefix('\n'));
     let section = section.unwrap_or(folder.readme).trim().replace("**", "");
-    let section = Edition::of(snapshot, folder).translate(&section);
     page += &starters::note(folder, snapshot.text(&paths::source(folder)), &section);
     let page = format!("{page}\nFrom {}:\n\n{section}\n", folder.layout.instructions.display());
     page.trim_start().into()

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result};
+use walkdir::WalkDir;
 
 /// The resident memory of a process, in kB.
 pub(super) fn memory_kb(process: u32) -> Result<u64> {
@@ -34,11 +35,10 @@ pub(super) fn processor_cs(process: u32) -> Result<u64> {
 
 /// The bytes of all files below a folder. A file may vanish meanwhile.
 pub(super) fn bytes(folder: &Path) -> u64 {
-    let size = |entry: fs::DirEntry| {
-        let about = entry.metadata().ok()?;
-        Some(if about.is_dir() { bytes(&entry.path()) } else { about.len() })
-    };
-    fs::read_dir(folder).into_iter().flatten().flatten().filter_map(size).sum()
+    let entries = WalkDir::new(folder).sort_by_file_name().into_iter().flatten();
+    let files = entries.filter(|entry| !entry.file_type().is_dir());
+
+    files.filter_map(|file| file.metadata().ok()).map(|metadata| metadata.len()).sum()
 }
 
 /// The bytes that a process or a thread has had written to disks, from its file `io` in `/proc`.

@@ -18,7 +18,7 @@ pub(in crate::commands::portfolio) struct DesignClaim {
     pub(super) measurements: Vec<[String; 2]>,
     /// The version of the game's model. Reports from the first one don't name it.
     #[serde(default = "first_model")]
-    pub(super) model: u32,
+    model: u32,
     /// Each bad day's title and result.
     #[serde(default)]
     pub(super) bad_days: Vec<[String; 2]>,
@@ -29,6 +29,11 @@ const fn first_model() -> u32 {
 }
 
 impl DesignClaim {
+    /// Whether an earlier model of the game made this claim.
+    pub(super) const fn is_outdated(&self) -> bool {
+        self.model < MODEL_VERSION
+    }
+
     pub(super) const fn is_win(&self) -> bool {
         self.stars > 0
     }

@@ -4,6 +4,7 @@
 //! ignored, because anyone can edit them.
 
 use anyhow::{Result, bail};
+use splitbrain_scaling::MODEL_VERSION;
 
 use crate::commands::lab::placeholders;
 use crate::commands::portfolio::design_notes;
@@ -15,8 +16,8 @@ pub(super) const DIRECTORY: &str = "designs";
 #[derive(PartialEq, Eq, Debug)]
 pub struct DesignNote {
     pub(super) code: String,
-    /// The version of the game's model that saved it. The first one didn't say.
-    pub(super) model: u32,
+    /// Whether an earlier model of the game saved it.
+    pub(super) is_outdated: bool,
     /// Markdown without HTML or placeholders, whose links are relative to the lab. It may be empty.
     pub(super) reasoning: String,
 }
@@ -45,8 +46,14 @@ impl DesignNote {
             }
         }
         let rest = placeholders::remove(&Vec::from_iter(lines).join("\n"), "");
-        let model = model.unwrap_or(1);
-        Ok(Self { code, model, reasoning: design_notes::moved(&rest, 0..rest.len(), DIRECTORY) })
+
+        // The first model didn't name its version.
+        let is_outdated = model.is_none_or(|model| model < MODEL_VERSION);
+        Ok(Self {
+            code,
+            is_outdated,
+            reasoning: design_notes::moved(&rest, 0..rest.len(), DIRECTORY),
+        })
     }
 }
 

@@ -8,10 +8,10 @@ use splitbrain_core::Validity;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Attempts, Graded, Grader, Learner, Standing};
 use splitbrain_sim::measures::Reading;
+use splitbrain_term::terminal_columns;
 use splitbrain_term::text::plural;
 
 use super::run::{Run, Runner};
-use crate::commands::columns;
 use crate::commands::grading::foreign::printable;
 use crate::commands::grading::job::Job;
 use crate::commands::grading::outcome::{Outcome, Step};
@@ -36,7 +36,8 @@ impl Job<'_> {
     /// Grades a service that has already been built.
     pub(crate) fn run_incident(&self, stop: &AtomicBool, tell: &(dyn Fn(Step) + Sync)) -> Outcome {
         let Self { lab, folder, ref exercise, prove, style, .. } = *self;
-        let learner = &Learner { columns: columns().unwrap_or(COLUMNS), medals: lab.held(folder) };
+        let learner =
+            &Learner { columns: terminal_columns().unwrap_or(COLUMNS), medals: lab.held(folder) };
         let grader = &Grader { exercise, learner, prove, threads: 1, shrink: 0, style };
         let (root, seeds) = (&*lab.root, exercise.clusters.seeds.clone());
         let runner = Runner { root, folder, code: Code::Current, stop, seed: seeds.start };

@@ -8,7 +8,7 @@ mod terminal;
 mod tests;
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -140,9 +140,7 @@ impl Monitor {
             "has_ended": self.has_ended,
             "machines": self.machines,
         });
-        let draft = directory.join("dashboard.json.new");
-        paths::write(&draft, overview.to_string())?;
-        fs::rename(draft, directory.join("dashboard.json")).context("failed to save the dashboard")
+        paths::replace(&directory.join("dashboard.json"), &overview.to_string()).map(drop)
     }
 
     /// Copies everything so far.

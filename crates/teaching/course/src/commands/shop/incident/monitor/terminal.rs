@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_term::text::{plural, shown, width, wrapped};
+use textwrap::core::Word;
+use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
 use super::{Machine, Monitor};
 use crate::commands::shop::incident::evidence::seconds;
@@ -192,18 +194,14 @@ fn call_rows(margin: &str, call: &Call, is_full: bool) -> Vec<String> {
 
 /// Wraps without losing anything. JSON has few spaces, so a row can also end after a comma.
 fn folded(text: &str, columns: usize) -> Vec<String> {
-    let (mut rows, mut row) = (Vec::new(), String::new());
-    for word in shown(text, usize::MAX).split_inclusive([' ', ',']) {
-        let is_long = width(word) > columns;
-        for part in word.split_inclusive(|_: char| is_long) {
-            if width(&row) + width(part) > columns {
-                rows.push(std::mem::take(&mut row).trim_end().to_owned());
-            }
-            row += part;
-        }
-    }
-    rows.push(row);
-    rows
+    let words =
+        WordSeparator::Custom(|line| Box::new(line.split_inclusive([' ', ',']).map(Word::from)));
+    let options = Options::new(columns)
+        .wrap_algorithm(WrapAlgorithm::FirstFit)
+        .word_separator(words)
+        .word_splitter(WordSplitter::NoHyphenation);
+
+    textwrap::wrap(&shown(text, usize::MAX), options).into_iter().map(String::from).collect()
 }
 
 const fn is_slow(call: &Call) -> bool {

@@ -119,7 +119,8 @@ fn the_status_fits_a_small_terminal() {
 
 #[test]
 fn each_trace_and_log_line_is_published_once() {
-    let directory = std::env::temp_dir().join(format!("splitbrain-monitor-{}", std::process::id()));
+    let temporary = tempfile::tempdir().unwrap();
+    let directory = temporary.path().to_owned();
     let mut monitor = Monitor::new("Shift 1");
     for (id, text) in [(1, "first"), (2, "second")] {
         update(&mut monitor, 1, &[request(id, false, 1)], &[("db", text)]);
@@ -127,7 +128,6 @@ fn each_trace_and_log_line_is_published_once() {
     }
     let files = ["updates.jsonl", "dashboard.json"].map(|it| directory.join(it));
     let text = files.map(|it| fs::read_to_string(it).unwrap()).concat();
-    fs::remove_dir_all(directory).unwrap();
     assert_eq!(
         ["order-1", "order-2", "first", "second"].map(|it| text.matches(it).count()),
         [1; 4]
