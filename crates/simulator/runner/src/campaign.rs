@@ -211,8 +211,11 @@ impl Campaign {
             return Ok(None);
         }
         let is_whole = self.part.is_none_or(|part| part == Share::ALL);
-        let wanted =
-            if is_whole { vec![work.plan.seeds.clone()] } else { joined(work.units.to_vec()) };
+        let wanted = if is_whole {
+            vec![work.plan.seeds.clone()]
+        } else {
+            seeds::joined(work.units.to_vec())
+        };
         let union = Union::of(files, Some(wanted))?;
         if self.part.is_none() {
             result_file::write(&out.join(VERDICT), &union.to_json())?;
