@@ -24,7 +24,6 @@ pub mod servers;
 pub mod stored;
 pub mod task;
 
-pub(crate) use exercise::sizes;
 pub use exercise::{Ask, Clusters, Exercise, FUNCTION, Proof, Runs};
 pub use graded::Graded;
 pub use grader::{Attempts, Grader, Learner, PROGRESS, SHRINK};

@@ -28,7 +28,7 @@ pub(crate) fn print(
         "{exercise} as an HTTP proxy: goodput and p99, with a client timeout of {:?}",
         scenario.timeout()
     ));
-    let text = chart.text(Session::here(false).style);
+    let text = chart.text(Session::here(false).style, usize::MAX);
     write_out(&format!("\n{text}{}{}", header(), rows.concat()))?;
     let saved = file
         .parent()

@@ -29,8 +29,8 @@ struct Page<'a> {
 struct Cells(Vec<(Ink, String)>);
 
 impl Chart {
-    /// The chart as text, 80 columns wide. It takes at most `lines` lines, but no fewer than six.
-    /// The last panels give way.
+    /// The chart as text, 80 columns wide. It takes at most `lines` lines, within a range of 6 to
+    /// 12. The last panels give way.
     pub fn text(&self, style: Style, lines: usize) -> String {
         write(self.lines(lines), style)
     }

@@ -200,7 +200,7 @@ impl Ask {
     }
 }
 
-pub(crate) fn sizes(config: &Config, variety: Variety) -> String {
+fn sizes(config: &Config, variety: Variety) -> String {
     let (least, most) = (config.least_nodes(), config.nodes);
     let most_in_words = plural(u64::from(most), "node");
     if variety == Variety::Swarm && least < most {
@@ -220,6 +220,7 @@ fn split(arguments: &str) -> Option<(&str, &str)> {
     Some((&arguments[..comma], arguments[comma + 1..].trim_start()))
 }
 
+#[cfg(test)]
 impl Exercise {
     /// An exercise without limits and proofs.
     pub(crate) fn plain(name: &str, workload: &str, seeds: Range<u64>) -> Self {

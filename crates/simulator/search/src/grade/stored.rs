@@ -60,11 +60,13 @@ pub mod readings {
         named: Vec<Named>,
     }
 
+    /// Writes the readings.
     pub fn serialize<S: Serializer>(all: &[Reading], to: S) -> Result<S::Ok, S::Error> {
         let limits = all.iter().filter_map(cost).collect();
         Keys { limits, named: all.iter().filter_map(named).collect() }.serialize(to)
     }
 
+    /// Reads the readings.
     pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Reading>, D::Error> {
         let Keys { limits, named } = Keys::deserialize(from)?;
         Ok(limits.into_iter().map(of_cost).chain(named.into_iter().map(of_named)).collect())
