@@ -19,6 +19,7 @@ use super::lab;
 use crate::folder::{Folder, exercises};
 use crate::project::steps_and_exercises;
 
+/// The options of `splitbrain dev`.
 #[derive(Args, Debug)]
 pub struct Dev {
     #[command(subcommand)]

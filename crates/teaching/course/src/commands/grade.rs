@@ -23,6 +23,7 @@ use super::progress::overview;
 use super::text_and_status;
 use crate::folder::{Folder, exercises};
 
+/// The options of `splitbrain grade`.
 #[derive(Args, Debug)]
 pub struct Grade {
     /// The exercises or steps to grade. 'shop' and 'store' select a whole group [default: all

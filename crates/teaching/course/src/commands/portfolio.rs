@@ -78,6 +78,7 @@ const ASSISTANTS_MAX: usize = 500;
 const EXPORT: &str =
     "\nTo export your store as its own repository: splitbrain report --export ../NAME\n";
 
+/// The options of `splitbrain report`.
 #[derive(Args, Debug)]
 pub struct Report {
     /// Your name, saved for future reports [default: your git user name]

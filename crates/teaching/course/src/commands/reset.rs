@@ -21,6 +21,7 @@ use crate::kind::Package;
 use crate::project::{STORE, Stage, project};
 use crate::shop::{self, Language, SHOP};
 
+/// The options of `splitbrain reset`.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples: splitbrain reset echo\n\
     \x20         splitbrain reset abd --blank\n\

@@ -33,6 +33,7 @@ use crate::folder::Folder;
 use crate::kind::Harness;
 use crate::project::steps_and_exercises;
 
+/// The options of `splitbrain verify`.
 #[derive(Args, Debug)]
 pub struct Verify {
     /// The path or git URL of a lab directory with a report, or of an exported store

@@ -29,6 +29,7 @@ use crate::shop::Language;
 const SUBJECT: &str = "shift";
 const COMMANDS: [&str; 5] = ["watch", "check", "hint", "replay", "reset"];
 
+/// A command whose subject is a shift.
 #[derive(Subcommand, Debug)]
 pub enum ShiftCommand {
     /// Go on call for a live outage. Without --seed, resume your shift or start a new one
@@ -37,6 +38,7 @@ pub enum ShiftCommand {
     /// Grade a shift that has ended, and test your fix
     #[command(name = "check shift", hide = true, max_term_width = 80)]
     Check {
+        #[expect(missing_docs, reason = "its own fields are the help text")]
         #[command(flatten)]
         run: Run,
         /// Print the result as JSON, and the verdict as text on standard error
@@ -46,6 +48,7 @@ pub enum ShiftCommand {
     /// Show the next hint for a shift. Your result says how many you used
     #[command(name = "hint shift", hide = true, max_term_width = 80)]
     Hint {
+        #[expect(missing_docs, reason = "its own fields are the help text")]
         #[command(flatten)]
         selection: Selection,
         /// Print the answer sheet. In a lab, this is recorded in the shift's result
@@ -117,6 +120,7 @@ pub fn shift_arguments(words: &[String]) -> Option<Vec<String>> {
     Some(words)
 }
 
+/// Runs the command, and returns its exit status.
 pub fn run_shift_command(command: ShiftCommand, serve_pages: ServePages) -> Result<u8> {
     let interrupt = Interrupt::on_signals()?;
     let stop = interrupt.flag();

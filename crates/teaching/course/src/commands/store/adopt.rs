@@ -18,6 +18,7 @@ use crate::commands::say;
 use crate::migration::is_released_starter;
 use crate::project::{Files, STORE, Stage, project};
 
+/// The options of `splitbrain adopt`.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples: splitbrain adopt storage\n\
     \x20         splitbrain adopt one-group --interface\n\
