@@ -1,6 +1,5 @@
 //! Pieces: what the stage can play. A piece is a figure of the guide, a demo, or a saved run.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
