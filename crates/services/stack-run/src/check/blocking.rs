@@ -144,7 +144,8 @@ impl Transaction<'_> {
         });
         waiting.unwrap_or_else(|| {
             let earlier = calls.filter(|it| it.1.sent <= time + 2 * TOLERANCE);
-            let strongest = earlier.max_by_key(|it| (changes_schema(it.1), it.1.class));
+            let strongest =
+                earlier.max_by_key(|it| (changes_schema(it.1), it.1.class.importance()));
             (strongest.map_or(self.calls[0], |it| it.0), None)
         })
     }
