@@ -20,8 +20,9 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, anyhow};
 use splitbrain_core::Validity;
+use splitbrain_runner::campaign::seeds::joined;
 use splitbrain_runner::campaign::{
-    Job as _, Queue, VERDICT, Worker, joined, other_results, result_paths, run_here, write,
+    Job as _, Queue, VERDICT, Worker, other_results, result_paths, run_here, write,
 };
 use splitbrain_runner::{COULD_NOT_RUN, Stop};
 use splitbrain_search::Session;

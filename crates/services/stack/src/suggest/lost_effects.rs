@@ -11,7 +11,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Builtin, Role, Rule, System};
-use splitbrain_stack_model::protocol::CallClass;
 use splitbrain_stack_model::recipe::fault::{Probe, Recipe};
 use splitbrain_stack_model::recipe::side_effect::SideEffect;
 use splitbrain_stack_run::check::series::requests;
