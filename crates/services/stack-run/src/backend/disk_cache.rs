@@ -5,14 +5,14 @@
 //! the reader sees a miss. Copies are hard links, so callers must not change the files.
 
 use std::cmp::Reverse;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::{fs, io};
 
 use etcetera::BaseStrategy;
 use splitbrain_machine::folders::{checksum, link, tree};
+use tempfile::TempDir;
 
 /// Setting this variable to anything but `0` turns the caches off.
 const OFF_SWITCH: &str = "SPLITBRAIN_NO_SETUP_CACHE";
@@ -63,18 +63,13 @@ impl DiskCache {
 
     /// Adds or replaces an entry.
     pub(crate) fn store(&self, key: u64, source: &Path) -> io::Result<()> {
-        static STORED: AtomicU32 = AtomicU32::new(0);
-        let (entry, number) = (self.entry(key), STORED.fetch_add(1, Ordering::Relaxed));
-        let temporary = entry.with_extension(format!("{}-{number}", std::process::id()));
-        let filled = fill(&temporary, source, self.bytes_max / 2);
+        let filled = fill(&self.directory, source, self.bytes_max / 2);
         self.remove(key);
-        if filled.is_ok() {
-            // This fails if another command has just stored the same entry.
-            _ = fs::rename(&temporary, &entry);
-        }
-        _ = fs::remove_dir_all(temporary);
+
+        // The rename fails if another command has just stored the same entry.
+        let stored = filled.map(|new| _ = fs::rename(new.path(), self.entry(key)));
         self.evict();
-        filled
+        stored
     }
 
     pub(crate) fn remove(&self, key: u64) {
@@ -134,19 +129,28 @@ fn location(name: &str) -> Option<PathBuf> {
     Some(base.cache_dir().join("splitbrain").join(name))
 }
 
-fn fill(entry: &Path, source: &Path, bytes_max: u64) -> io::Result<()> {
+/// Prepares an entry in a temporary directory of the cache.
+fn fill(cache: &Path, source: &Path, bytes_max: u64) -> io::Result<TempDir> {
     let bytes = tree(source)?.iter().map(|(_, file)| file.len()).sum::<u64>();
     if bytes > bytes_max {
         return Err(io::Error::other(format!("it is larger than {} MiB", bytes_max >> 20)));
     }
-    let write = || {
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(entry)?;
+
+    let write = || -> io::Result<TempDir> {
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(cache)?;
+        let private = fs::Permissions::from_mode(0o700);
+        let temporary =
+            tempfile::Builder::new().prefix("new-").permissions(private).tempdir_in(cache)?;
+
+        let entry = temporary.path();
         fs::write(entry.join(LAST_USED), "\n")?;
         fs::write(entry.join(SIZE), bytes.to_string())?;
         link(source, &entry.join(FILES))?;
-        fs::write(entry.join(MANIFEST), manifest(source)?)
+        fs::write(entry.join(MANIFEST), manifest(source)?)?;
+        Ok(temporary)
     };
-    let cache = entry.parent().unwrap_or(entry).display();
+
+    let cache = cache.display();
     write().map_err(|why| io::Error::other(format!("failed to write to {cache}: {why}")))
 }
 
