@@ -49,14 +49,18 @@ pub(super) fn migrate(schedule: &mut Schedule) {
     }
 }
 
-/// Each of these names stands between spaces in the `Debug` output of its message.
+/// Replaces whole words. The name of a field only counts with its colon.
 fn renamed(step: &str, names: &[(&str, &str)]) -> String {
-    let words = step.split(' ').map(|word| {
-        let renamed = names.iter().find(|(old, _)| *old == word);
-        renamed.map_or(word, |(_, new)| new)
-    });
+    let is_separator = |c: char| !c.is_alphanumeric() && c != '_';
+    let rename = |piece: &str| {
+        let word = piece.trim_end_matches(is_separator);
+        match names.iter().find(|(old, _)| [word, piece].contains(old)) {
+            Some((old, new)) => piece.replacen(old, new, 1),
+            None => piece.into(),
+        }
+    };
 
-    Vec::from_iter(words).join(" ")
+    step.split_inclusive(is_separator).map(rename).collect()
 }
 
 #[cfg(test)]
@@ -71,5 +75,6 @@ mod tests {
 
         assert_eq!(renamed(old, RENAMED[0].1), new);
         assert_eq!(renamed(new, RENAMED[0].1), new);
+        assert_eq!(renamed("Own(Ask { id })", RENAMED[1].1), "Own(ClientRequest { id })");
     }
 }
