@@ -79,6 +79,7 @@ impl fmt::Display for Share {
 
 #[cfg(test)]
 mod tests {
+    use super::super::seeds::joined;
     use super::*;
 
     #[test]
