@@ -127,7 +127,7 @@ fn each_trace_and_log_line_is_published_once() {
         monitor.publish(&directory).unwrap();
     }
     let files = ["updates.jsonl", "dashboard.json"].map(|it| directory.join(it));
-    let text = files.map(|it| fs::read_to_string(it).unwrap()).concat();
+    let text = files.map(|it| std::fs::read_to_string(it).unwrap()).concat();
     assert_eq!(
         ["order-1", "order-2", "first", "second"].map(|it| text.matches(it).count()),
         [1; 4]
