@@ -166,8 +166,8 @@ mod tests {
     use super::*;
 
     /// A page with two findings of one kind, and `text` wherever a history can put its own words.
-    fn page_with(id: &str, text: &str) -> String {
-        let finding = Finding::new(id.to_owned(), text).operations([OperationId(0)]);
+    fn page_with(id: &'static str, text: &str) -> String {
+        let finding = Finding::new(id, text).operations([OperationId(0)]);
         let verdict = Verdict { findings: vec![finding.clone(), finding], ..Verdict::default() };
         let show = |_| Shown {
             lane: text.into(),

@@ -104,7 +104,7 @@ mod tests {
     #[test]
     fn a_json_proof_is_accepted_in_any_order() {
         let (header, txids) = mainnet::block_100_000();
-        let (header, txid) = (hex::encode(header), txids[2].to_string());
+        let (header, txid) = (hex::encode(header.0), txids[2].to_string());
         let json = serde_json::json!({ "merkle": Proof::build(&txids, 2).0.siblings, "pos": 2 });
         check(format!("{header}{txid}{json}"), Ok(&txid));
         check(format!("{txid}\r\n{json:#}\r\n\"{header}\""), Ok(&txid));
