@@ -11,9 +11,10 @@ use walkdir::{DirEntry, WalkDir};
 const ROOT: &str = "../../..";
 
 /// The packages that are built elsewhere. Their tests and examples are left out.
-const LIBRARY: [&str; 10] = [
+const LIBRARY: [&str; 11] = [
     "base/core",
     "base/term",
+    "base/text-file",
     "checking/checkers",
     "simulator/explore",
     "simulator/report",

@@ -93,7 +93,8 @@ impl Piece {
     pub(crate) fn of_run(folder: &Path, program: &str) -> Result<Self> {
         let files =
             [("scenario", SCENARIO), ("schedule", "schedule.json"), ("recipe", "recipe.json")];
-        let read = |(kind, file)| Some((kind, splitbrain_term::read_file(folder.join(file)).ok()?));
+        let read =
+            |(kind, file)| Some((kind, splitbrain_text_file::read_file(folder.join(file)).ok()?));
         let (kind, text) =
             files.into_iter().find_map(read).context("this run cannot be replayed")?;
         let title = Scenario::parse(&text).map_or_else(|_| program.into(), |it| it.title);

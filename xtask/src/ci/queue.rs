@@ -190,7 +190,7 @@ fn read_passes(tree: &Tree) -> Result<BTreeMap<String, Pass>> {
 }
 
 fn read_or_empty(path: &Path) -> Result<String> {
-    match splitbrain_term::read_file(path) {
+    match splitbrain_text_file::read_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
         result => result.with_context(|| format!("failed to read {}", path.display())),
     }

@@ -10,18 +10,18 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/internals/architecture.md): each crate, and our crates that it
 /// may depend on.
-const ARROWS: [(&str, &[&str]); 48] = [
+const ARROWS: [(&str, &[&str]); 49] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("checkers", &["core", "term"]),
-    ("histories", &["core", "checkers"]),
-    ("histories/units", &["core", "term"]),
+    ("histories", &["core", "checkers", "text-file"]),
+    ("histories/units", &["core", "term", "text-file"]),
     ("sim", &["core"]),
     ("explore", &["core"]),
     ("scaling", &["core", "sim"]),
     ("report", &["core", "sim", "explore", "checkers", "term"]),
     ("search", &["core", "sim", "explore", "checkers", "report", "term"]),
-    ("runner", &["core", "sim", "explore", "checkers", "report", "search", "term"]),
+    ("runner", &["core", "sim", "explore", "checkers", "report", "search", "term", "text-file"]),
     (
         "splitbrain",
         &[
@@ -35,6 +35,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "store-runtime",
             "libc-shim",
             "term",
+            "text-file",
         ],
     ),
     ("store-runtime", &["core"]),
@@ -52,7 +53,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ("process", &[]),
     ("proxy", &["process"]),
     ("builder", &["process", "sources", "term"]),
-    ("run-files", &["core", "checkers", "report", "search", "runner", "sim", "term"]),
+    ("run-files", &["core", "checkers", "report", "search", "runner", "sim", "term", "text-file"]),
     (
         "course",
         &[
@@ -69,6 +70,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "scaling",
             "sim",
             "sources",
+            "text-file",
         ],
     ),
     (
@@ -85,10 +87,12 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "sim",
             "sources",
             "term",
+            "text-file",
         ],
     ),
     ("demo", &["algorithms", "core", "report", "search", "sim", "term"]),
     ("term", &["core"]),
+    ("text-file", &[]),
     ("sandbox", &[]),
     (
         "node-deps",
@@ -109,7 +113,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ("maelstrom", &["core", "sim", "checkers", "term", "process"]),
     ("machine", &["core", "maelstrom", "sim"]),
     ("images", &["core"]),
-    ("stack-model", &["histories", "core", "images", "machine", "proxy", "term"]),
+    ("stack-model", &["histories", "core", "images", "machine", "proxy", "term", "text-file"]),
     (
         "stack-run",
         &[
@@ -137,6 +141,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "stack-model",
             "stack-run",
             "term",
+            "text-file",
         ],
     ),
     (
@@ -153,14 +158,25 @@ const ARROWS: [(&str, &[&str]); 48] = [
             "stack-model",
             "stack-run",
             "term",
+            "text-file",
         ],
     ),
     ("gateway", &["core", "term", "checkers", "report", "search", "process", "sim"]),
     ("queue", &["runner"]),
-    ("serve", &["algorithms", "core", "term", "maelstrom", "process", "proxy"]),
+    ("serve", &["algorithms", "core", "term", "maelstrom", "process", "proxy", "text-file"]),
     (
         "serve/units",
-        &["algorithms", "core", "term", "checkers", "maelstrom", "process", "proxy", "sim"],
+        &[
+            "algorithms",
+            "core",
+            "term",
+            "checkers",
+            "maelstrom",
+            "process",
+            "proxy",
+            "sim",
+            "text-file",
+        ],
     ),
     (
         "cli",
@@ -191,7 +207,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ),
     ("trials", &["core", "explore", "report", "search", "runner", "sim", "term"]),
     ("site", &["builder", "viewer"]),
-    ("xtask", &["appendices", "term", "process"]),
+    ("xtask", &["appendices", "term", "process", "text-file"]),
     (
         "benches",
         &["core", "algorithms", "checkers", "explore", "sim", "report", "search", "maelstrom"],
@@ -199,7 +215,8 @@ const ARROWS: [(&str, &[&str]); 48] = [
 ];
 
 /// What the package of a topic may use.
-const TOPIC: &[&str] = &["core", "checkers", "report", "search", "sim", "splitbrain", "term"];
+const TOPIC: &[&str] =
+    &["core", "checkers", "report", "search", "sim", "splitbrain", "term", "text-file"];
 
 /// Our crates that a crate may use only in its tests.
 const TEST_ARROWS: [(&str, &[&str]); 10] = [
@@ -233,7 +250,8 @@ const TEST_ARROWS: [(&str, &[&str]); 10] = [
 
 /// The crates that learners link to their programs, and the only foreign packages that these crates
 /// may use.
-const LIGHT: [&str; 16] = [
+const LIGHT: [&str; 17] = [
+    "text-file",
     "term",
     "store-runtime",
     "bitcoin",
@@ -254,11 +272,12 @@ const LIGHT: [&str; 16] = [
 const LIGHT_DEPENDENCIES: [&str; 3] = ["litemap", "serde", "serde_json"];
 /// Small packages that one of these crates may also use. Each one slows down a learner's first
 /// build, so measure a new one with `cargo xtask budget`.
-const OWN_DEPENDENCIES: [(&str, &[&str]); 5] = [
+const OWN_DEPENDENCIES: [(&str, &[&str]); 6] = [
     ("bitcoin", &["hex", "sha2"]),
     ("core", &["humantime", "strsim"]),
     ("report", &["crc32fast"]),
     ("term", &["console", "libc", "signal-hook", "textwrap", "unicode-width"]),
+    ("text-file", &["encoding_rs", "encoding_rs_io"]),
     ("splitbrain", &["log", "tokio", "tracing-core"]),
 ];
 /// The package that their tests may use, too.

@@ -30,7 +30,7 @@ const AUTHORITY: [&str; 14] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 30] = [
+const IO_CRATES: [&str; 31] = [
     "crates/services/images/",
     "crates/services/machine/",
     "crates/services/stack/",
@@ -48,6 +48,7 @@ const IO_CRATES: [&str; 30] = [
     "crates/simulator/run-files/",
     "crates/teaching/gateway/",
     "crates/base/term/",
+    "crates/base/text-file/",
     "crates/splitbrain/src/own/",
     "crates/base/process/",
     "crates/servers/proxy/",

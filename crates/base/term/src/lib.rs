@@ -1,13 +1,12 @@
-//! Text for people: fits it to a terminal, prints it, and reads it from their files.
+//! Text for people: fits it to a terminal, and prints it.
 //!
 //! Learners compile this crate, and so does the guide's WebAssembly module. Whatever needs the C
 //! library is behind the `tty` feature.
 //!
-//! This crate is internal. Read `text.rs` first, then `output.rs` and `file.rs`.
+//! This crate is internal. Read `text.rs` first, then `output.rs`.
 
 pub mod text;
 
-mod file;
 mod output;
 
 #[cfg(feature = "tty")]
@@ -15,7 +14,6 @@ mod interrupt;
 #[cfg(feature = "tty")]
 mod size;
 
-pub use file::{decode, decode_lossy, read_file};
 #[cfg(feature = "tty")]
 pub use interrupt::Interrupt;
 pub use output::{CLEAR_LINE, clear_status, show_status, write_err, write_out};

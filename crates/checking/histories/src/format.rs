@@ -15,7 +15,6 @@
 mod candidates;
 mod caveats;
 mod clocks;
-mod decoded;
 mod edn;
 mod etcd;
 mod events;

@@ -105,7 +105,7 @@ impl Identity {
 
 /// The identity in a file, and the time at which the original was created.
 pub(crate) fn parse(bytes: &[u8]) -> Result<(Identity, Option<u64>), String> {
-    let text = splitbrain_term::decode(bytes.into()).map_err(|why| why.to_string())?;
+    let text = splitbrain_text_file::decode(bytes).map_err(|why| why.to_string())?;
     let Head { format, version } = serde_json::from_str(&text).map_err(|why| why.to_string())?;
     if format != FORMAT {
         return Err(format!("unsupported format {format:?}: expected {FORMAT:?}"));

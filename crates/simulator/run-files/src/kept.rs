@@ -13,7 +13,7 @@ use splitbrain_report::{Caption, Evidence};
 use splitbrain_runner::{HISTORY, is_history, read_recipe};
 use splitbrain_search::runs;
 use splitbrain_sim::Recipe;
-use splitbrain_term::decode;
+use splitbrain_text_file::decode;
 
 /// A run.
 #[derive(Default, Debug)]

@@ -9,8 +9,8 @@ use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::{ms, us};
 use splitbrain_sim::deployment::{Deployment, Load, Phase, Region};
 use splitbrain_sim::measures::Amount;
-use splitbrain_term::decode;
 use splitbrain_term::text::{count, shown};
+use splitbrain_text_file::decode;
 
 use crate::clusters::TIME_LIMIT;
 use crate::error::{Context, Result, bail};

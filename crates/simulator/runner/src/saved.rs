@@ -6,7 +6,7 @@ use std::path::Path;
 
 use splitbrain_search::comparison::Baseline;
 use splitbrain_sim::Recipe;
-use splitbrain_term::decode;
+use splitbrain_text_file::decode;
 
 use crate::error::{Context, Result, bail};
 

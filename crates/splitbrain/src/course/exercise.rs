@@ -143,7 +143,7 @@ fn read_recipe(file: &str) -> Result<Recipe, String> {
 }
 
 fn read(file: &Path) -> Result<String, String> {
-    splitbrain_term::read_file(file).map_err(|why| format!("{}: {why}", file.display()))
+    splitbrain_text_file::read_file(file).map_err(|why| format!("{}: {why}", file.display()))
 }
 
 fn write(file: &Path, report: &impl serde::Serialize) -> Result<(), String> {

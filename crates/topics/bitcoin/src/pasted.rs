@@ -42,7 +42,7 @@ pub fn parse(input: &[u8]) -> Result<Claim, String> {
         return Err(format!("the input is larger than {} KiB", MAX_BYTES / 1024));
     }
 
-    let text = splitbrain_term::decode_lossy(input);
+    let text = splitbrain_text_file::decode_lossy(input);
     if text.contains('\0') {
         return Err("the input contains NUL bytes; save it as UTF-8".into());
     }

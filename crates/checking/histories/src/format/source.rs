@@ -3,8 +3,9 @@
 use std::io::{self, Read};
 use std::ops::Range;
 
+use splitbrain_text_file::{Reader, reader};
+
 use super::Limits;
-use super::decoded::Decoded;
 use crate::FileError;
 
 /// The number of bytes that are read at once.
@@ -16,7 +17,7 @@ const CHUNK: usize = 64 << 10;
 /// stay in the buffer until the token is complete, even if it spans several chunks.
 #[derive(Debug)]
 pub(super) struct Source<R> {
-    from: Decoded<R>,
+    from: Reader<R>,
     buffer: Vec<u8>,
     at: usize,
     end: usize,
@@ -38,7 +39,7 @@ pub(super) struct Source<R> {
 impl<R: Read> Source<R> {
     pub(super) fn new(from: R, limits: Limits) -> Self {
         Self {
-            from: Decoded::new(from),
+            from: reader(from),
             buffer: vec![0; CHUNK],
             at: 0,
             end: 0,

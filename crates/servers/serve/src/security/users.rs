@@ -15,7 +15,7 @@ use std::sync::{Mutex, PoisonError};
 
 use ring::rand::{SecureRandom as _, SystemRandom};
 use ring::{digest, hmac, pbkdf2};
-use splitbrain_term::read_file;
+use splitbrain_text_file::read_file;
 
 use super::{in_file, write_secret};
 

@@ -19,7 +19,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 use splitbrain_stack_model::messages::http::Message;
-use splitbrain_term::decode;
+use splitbrain_text_file::decode;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 

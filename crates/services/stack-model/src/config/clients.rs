@@ -5,7 +5,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use splitbrain_term::decode;
+use splitbrain_text_file::decode;
 use toml::Spanned;
 
 use super::builtin::{AS_NUMBER, Builtin, GENERATED_IDS, Request, RequestList};

@@ -4,7 +4,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use splitbrain_term::decode;
+use splitbrain_text_file::decode;
 
 use super::fields::{Entry, Fields, Parsed};
 use crate::config::dotenv::{self, Variables};

@@ -316,7 +316,7 @@ fn is_source(path: &Path) -> bool {
 
 fn read(path: &Path) -> String {
     let bytes = std::fs::read(path).unwrap_or_default();
-    splitbrain_term::decode_lossy(&bytes)
+    splitbrain_text_file::decode_lossy(&bytes)
 }
 
 pub(super) fn name(system: &System, path: &Path) -> String {

@@ -71,7 +71,7 @@ impl<'a> Sources<'a> {
 fn read_lines(file: &Path) -> Vec<String> {
     let is_readable = file.metadata().is_ok_and(|it| it.is_file() && it.len() <= FILE_BYTES_MAX);
     let bytes = is_readable.then(|| std::fs::read(file).ok()).flatten().unwrap_or_default();
-    splitbrain_term::decode_lossy(&bytes).lines().map(Into::into).collect()
+    splitbrain_text_file::decode_lossy(&bytes).lines().map(Into::into).collect()
 }
 
 /// Whether a line of code has the start of a call's SQL, or its URL path, in a string.

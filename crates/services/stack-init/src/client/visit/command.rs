@@ -467,7 +467,7 @@ fn read_description(path: &str, machine: &str) -> Result<ClientDraft> {
 fn describe(bytes: Vec<u8>, machine: &str) -> Result<ClientDraft> {
     let limit = openapi::BYTES_MAX;
     ensure!(bytes.len() as u64 <= limit, "it is larger than the limit of {} MiB", limit >> 20);
-    openapi::draft_client(&splitbrain_term::decode(bytes)?, machine)
+    openapi::draft_client(&splitbrain_text_file::decode(bytes)?, machine)
 }
 
 pub(super) fn error(halt: Halt, system: &System) -> anyhow::Error {

@@ -22,7 +22,7 @@ pub fn serve(
     greeting: &dyn Fn(&str) -> String,
     stop: &AtomicBool,
 ) -> Result<()> {
-    let text = splitbrain_term::read_file(file)
+    let text = splitbrain_text_file::read_file(file)
         .with_context(|| format!("failed to read {}", file.display()))?;
     let system = config::load(file, &text)?;
     let client = system.hosts_in(Role::Client).next().context("the system has no client")?;

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex_lite::Regex;
 use serde_json::Value;
-use splitbrain_term::decode;
+use splitbrain_text_file::decode;
 
 use super::naming::{is_env_file, is_settings_file, is_variable, names_secret};
 use crate::config::dotenv::{self, Variables};

@@ -45,7 +45,7 @@ pub(super) fn read(root: &Path, name: &str) -> Result<Option<String>> {
     let Ok(about) = file.metadata() else { return Ok(None) };
     ensure!(about.len() <= BYTES_MAX, "{name} is larger than {} kB", BYTES_MAX >> 10);
     let bytes = fs::read(file).with_context(|| format!("failed to read {name}"))?;
-    splitbrain_term::decode(bytes).map(Some).map_err(|why| anyhow!("{name}: {why}"))
+    splitbrain_text_file::decode(bytes).map(Some).map_err(|why| anyhow!("{name}: {why}"))
 }
 
 fn sections_of(note: &str) -> Result<[String; 2]> {

@@ -25,7 +25,7 @@ pub struct DesignNote {
 impl DesignNote {
     /// Parses a note in UTF-8, or in UTF-16 with a byte order mark.
     pub fn parse(bytes: Vec<u8>) -> Result<Self> {
-        let text = splitbrain_term::decode(bytes)?;
+        let text = splitbrain_text_file::decode(bytes)?;
         if text.contains('\0') {
             bail!("its text encoding is not supported; save it as UTF-8");
         }

@@ -2,11 +2,17 @@
 //!
 //! Windows editors start UTF-8 with a byte order mark, and PowerShell's `>` writes UTF-16. Files
 //! are decoded here, as they are read, so that parsers see neither. Line endings stay as they are.
+//!
+//! This crate is internal. It is apart from `term` so that `cargo demo` doesn't compile a decoder.
 
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
-const UTF_8_MARK: &[u8] = "\u{feff}".as_bytes();
+use encoding_rs::UTF_8;
+use encoding_rs_io::{DecodeReaderBytes, DecodeReaderBytesBuilder};
+
+/// A stream that is decoded as it is read.
+pub type Reader<R> = DecodeReaderBytes<R, Vec<u8>>;
 
 /// Reads a whole file, and [decodes](decode) it.
 ///
@@ -20,30 +26,22 @@ pub fn read_file(path: impl AsRef<Path>) -> io::Result<String> {
 ///
 /// # Errors
 /// When the bytes are neither. Replacing them could make two different names equal.
-pub fn decode(mut bytes: Vec<u8>) -> io::Result<String> {
-    let invalid = |why| io::Error::new(ErrorKind::InvalidData, why);
-
-    let unit = match bytes[..] {
-        [0xFF, 0xFE, ..] => u16::from_le_bytes,
-        [0xFE, 0xFF, ..] => u16::from_be_bytes,
-        _ => {
-            if bytes.starts_with(UTF_8_MARK) {
-                bytes.drain(..UTF_8_MARK.len());
-            }
-            return String::from_utf8(bytes).map_err(|_| invalid("it is neither UTF-8 nor UTF-16"));
-        }
-    };
-
-    let (pairs, odd_byte) = bytes[2..].as_chunks();
-    let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| odd_byte.is_empty());
-    text.ok_or_else(|| invalid("invalid UTF-16"))
+pub fn decode(bytes: impl AsRef<[u8]>) -> io::Result<String> {
+    match UTF_8.decode(bytes.as_ref()) {
+        (text, _, false) => Ok(text.into_owned()),
+        _ => Err(io::Error::new(ErrorKind::InvalidData, "it is neither UTF-8 nor UTF-16")),
+    }
 }
 
 /// Like [`decode`], but replaces invalid bytes. This is for text that is only shown or searched.
 pub fn decode_lossy(bytes: &[u8]) -> String {
-    let unmarked = bytes.strip_prefix(UTF_8_MARK).unwrap_or(bytes);
-    decode(bytes.into()).unwrap_or_else(|_| String::from_utf8_lossy(unmarked).into())
+    UTF_8.decode(bytes).0.into_owned()
+}
+
+/// Decodes a file that may be larger than memory. The parser must still validate UTF-8, which
+/// passes through unchanged.
+pub fn reader<R: Read>(file: R) -> Reader<R> {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(file)
 }
 
 #[cfg(test)]
@@ -66,6 +64,7 @@ mod tests {
                 utf16(text, u16::to_be_bytes),
             ] {
                 assert_eq!(decode_lossy(&file), text);
+                assert_eq!(io::read_to_string(reader(&file[..])).unwrap(), text);
                 assert_eq!(decode(file).unwrap(), text);
             }
         }
@@ -73,13 +72,12 @@ mod tests {
 
     #[test]
     fn invalid_bytes_are_rejected() {
-        let error = |bytes: &[u8]| decode(bytes.into()).unwrap_err().to_string();
         let whole = utf16("🧠", u16::to_le_bytes);
 
-        assert_eq!(error(b"caf\xe9"), "it is neither UTF-8 nor UTF-16");
-        assert_eq!(error(b"\xef\xbb\xbfcaf\xe9"), "it is neither UTF-8 nor UTF-16");
-        assert_eq!(error(&whole[..4]), "invalid UTF-16", "half a character");
-        assert_eq!(error(&[&whole[..], b"x"].concat()), "invalid UTF-16", "half a code unit");
+        assert!(decode(b"caf\xe9").is_err());
+        assert!(decode(b"\xef\xbb\xbfcaf\xe9").is_err());
+        assert!(decode(&whole[..4]).is_err(), "half a character");
+        assert!(decode([&whole[..], b"x"].concat()).is_err(), "half a code unit");
 
         assert_eq!(decode_lossy(b"\xef\xbb\xbfcaf\xe9"), "caf\u{fffd}");
     }
