@@ -104,7 +104,18 @@ record_wallet() {
 
     expect 1 sim system.toml --faults lost-answer
     expect 0 replay --keep lost-answer
-    expect 1 campaign system.toml --faults lost-answer --seeds 0..4 --out campaign
+    record_campaign
+}
+
+# A campaign runs at least twelve seeds, so it gets a system that is much cheaper than the wallet.
+record_campaign() {
+    cat > retry.toml <<'END'
+machines.db = "redis"
+clients.client = "until redis-cli -h {db.host} rpush ids a; do :; done"
+checks.once = { run = "test $(redis-cli -h {db.host} llen ids) = 1", within = "100ms" }
+END
+
+    expect 1 campaign retry.toml --faults lost-answer --runs 12 --shrink 0 --out campaign
 }
 
 record_race() {

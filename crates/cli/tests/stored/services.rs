@@ -4,7 +4,9 @@
 use std::fs;
 use std::path::Path;
 
-use super::{check, entries, for_each_release};
+use serde_json::Value;
+
+use super::{check, entries, for_each_release, read};
 
 const DUPLICATE: &str = "ONCE-DUPLICATE";
 
@@ -56,7 +58,12 @@ fn a_regression_test_fails_until_its_bug_is_fixed() {
 #[test]
 fn campaign_results_merge() {
     for_each_release("system-campaign", "wallet/campaign", |wallet| {
-        check(wallet, "merge campaign", 1, DUPLICATE);
+        let saved: Value = read(&wallet.join("campaign/verdict.json")).parse().unwrap();
+        let finding = saved["groups"][0]["finding"].as_str().unwrap();
+
+        // `merge` saves the run of each finding.
+        check(wallet, "merge campaign", 1, finding);
+        check(wallet, "replay latest --trust", 1, "");
     });
 }
 
