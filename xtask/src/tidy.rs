@@ -37,7 +37,7 @@ impl Complaint {
 /// A check: its name, and what it finds.
 type Check = (&'static str, fn(&Tree) -> Result<Vec<Complaint>>);
 
-const CHECKS: [Check; 25] = [
+const CHECKS: [Check; 24] = [
     ("dependencies between crates", manifests::arrows),
     ("dependencies of learners' crates", manifests::light),
     ("dependencies have reasons", manifests::reasons),

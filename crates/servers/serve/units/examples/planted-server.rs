@@ -5,7 +5,7 @@ use std::error::Error;
 use std::path::Path;
 
 use splitbrain_serve_units::{
-    Begin, Settings, TestDisk, named_peer, planted, serve_store, until_input_ends,
+    Begin, Settings, TestDisk, peer, planted, serve_store, until_input_ends,
 };
 use splitbrain_term::Interrupt;
 
@@ -21,7 +21,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let folder = Path::new(needed("--data")?).join("raft").join(needed("--id")?);
     let mut settings = Settings::new(needed("--id")?.parse()?, folder);
     let peers = value("--peers").into_iter().flat_map(|peers| peers.split(','));
-    settings.peers = peers.map(named_peer).collect::<Result<_, _>>()?;
+    settings.peers = peers.map(peer).collect::<Result<_, _>>()?;
     settings.listen = value("--listen").map(|address| address.parse()).transpose()?;
     let first = value("--probes").map(|port| port.parse::<u16>()).transpose()?;
     settings.probes = first.map(|first| first + settings.me.0);

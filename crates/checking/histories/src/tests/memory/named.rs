@@ -26,7 +26,7 @@ impl Suite {
         let accesses = accesses(picture);
         for model in Model::ALL.into_iter().filter(|model| *model != Eventual) {
             let expected = strongest.iter().any(|strong| strong.implies(model));
-            let verdict = judge(&accesses, model, Budget::default());
+            let verdict = judge(&accesses, &crate::memory::Plain, model, Budget::default());
             let right = match verdict.validity() {
                 Validity::Valid => expected,
                 Validity::Invalid => !expected,
@@ -45,7 +45,7 @@ impl Suite {
 
     /// Expects that the verdict about this model, written as text, contains `expected`.
     fn judged(&mut self, name: &str, model: Model, expected: &str, picture: &str) {
-        let verdict = judge(&accesses(picture), model, Budget::default());
+        let verdict = judge(&accesses(picture), &crate::memory::Plain, model, Budget::default());
         let said = match verdict.findings.first() {
             Some(finding) => format!("{}: {}", finding.id, finding.sentence),
             None => format!("{} {}", verdict.validity(), verdict.undecided.join("; ")),
