@@ -17,7 +17,9 @@ fn an_upgrade_keeps_the_code_and_the_medals() {
         let (code, before) = (learners_code(lab), results(lab));
         assert_eq!(medals(&before["echo"]), ["correct", "efficient", "proven"]);
 
-        check(lab, "progress", 0, "Updated this lab");
+        // Only a command that may run the lab's code migrates its store.
+        let output = check(lab, "check echo", 0, "Updated this lab");
+        assert!(!output.to_lowercase().contains("failed to update"), "{output}");
 
         // A migration may rewrite the store, but only if it keeps the original.
         let backups = Vec::from_iter(files(&lab.join("kept")).iter().map(|file| read(file)));
