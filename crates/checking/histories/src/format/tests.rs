@@ -159,7 +159,7 @@ fn marked_utf16_is_read() {
         assert_eq!((told(&records), error), (all(&sample), None));
     }
     let odd = [units("{:type :invoke :f :read :process 7}"), vec![b'{']].concat();
-    assert!(read(&odd).1.is_some(), "half a character is an error");
+    assert!(error(&odd).contains("incomplete UTF-16 character"));
 }
 
 #[test]
