@@ -49,10 +49,10 @@ const TEST_KEYS: [&str; 15] = [
 pub fn read(file: &Path) -> Result<System> {
     let name = file.display();
     let text = read_limited(file).map_err(|why| match why.downcast_ref::<std::io::Error>() {
-        Some(_) => {
+        Some(error) if error.kind() != std::io::ErrorKind::InvalidData => {
             why.context(format!("failed to read {name} (create it with 'splitbrain init {name}')"))
         }
-        None => anyhow!("{name}: {why}"),
+        _ => anyhow!("{name}: {why}"),
     })?;
     load(file, &text)
 }
