@@ -102,8 +102,12 @@ fn the_manual_lists_the_whole_vocabulary() {
 
 #[test]
 fn simulated_nodes_take_their_faults() {
-    check_faults("Node", "sim abd -w echo", "echo");
-    check_faults("Node", "campaign abd -w echo --seeds 0..1 --out results", "echo");
+    check_faults("Node", "sim abd -w echo", "implements the workload");
+    check_faults(
+        "Node",
+        "campaign abd -w echo --seeds 0..1 --out results",
+        "implements the workload",
+    );
 }
 
 #[test]

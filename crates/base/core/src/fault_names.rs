@@ -142,12 +142,12 @@ impl<K: Copy> Engine<K> {
         let closest = name.similar().iter().find(|other| self.kind(**other).is_some());
 
         let advice = match (self.elsewhere, closest) {
-            (Some((kinds, advice)), _) if has_it(kinds) => format!("\n  {advice}"),
-            (_, Some(other)) => format!("\n  the closest fault is {other}"),
+            (Some((kinds, advice)), _) if has_it(kinds) => format!(" ({advice})"),
+            (_, Some(other)) => format!(" (the closest fault is {other})"),
             _ => String::new(),
         };
 
-        format!("{name} is not supported by {}\n  {}{advice}", self.title, self.listing())
+        format!("{name} is not supported by {}{advice}; {}", self.title, self.listing())
     }
 
     fn unknown(&self, word: &str) -> String {
@@ -155,18 +155,14 @@ impl<K: Copy> Engine<K> {
 
         match nearest(word, spellings) {
             Some(near) => format!("unknown fault {word:?}; did you mean {near:?}?"),
-            None => format!("unknown fault {word:?}\n  {}", self.listing()),
+            None => format!("unknown fault {word:?}; {}", self.listing()),
         }
     }
 
     fn listing(&self) -> String {
-        /// Few enough for the longest names to fit in 80 columns.
-        const PER_LINE: usize = 6;
-
         let names = Vec::from_iter(self.names().map(FaultName::as_str));
-        let lines = Vec::from_iter(names.chunks(PER_LINE).map(|line| line.join(", ")));
 
-        format!("expected one of {}", lines.join(",\n  "))
+        format!("expected one of {}", names.join(", "))
     }
 
     fn names(&self) -> impl Iterator<Item = FaultName> {
@@ -198,7 +194,7 @@ mod tests {
     #[test]
     fn errors_tell_a_typo_from_an_unsupported_fault() {
         let error = |word| ENGINE.parse(word).unwrap_err();
-        let listing = "\n  expected one of crash, disk";
+        let listing = "; expected one of crash, disk";
 
         assert_eq!(error("kil"), "unknown fault \"kil\"; did you mean \"kill\"?");
         assert_eq!(error("none"), format!("unknown fault \"none\"{listing}"));
@@ -206,9 +202,9 @@ mod tests {
         assert_eq!(
             error("disk-full"),
             format!(
-                "disk-full is not supported by the engine{listing}\n  the closest fault is disk"
+                "disk-full is not supported by the engine (the closest fault is disk){listing}"
             )
         );
-        assert!(error("lie").ends_with("disk\n  try the other one"));
+        assert!(error("lie").contains("the engine (try the other one);"));
     }
 }
