@@ -9,7 +9,9 @@ use std::time::{Duration, SystemTime};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use serde_json::json;
 use splitbrain::Test;
+use splitbrain::explore::{Bounds, Budget};
 use splitbrain::settings::Tolerates;
 use splitbrain_algorithms::abd::Abd;
 
@@ -101,6 +103,65 @@ fn a_saved_run_of_a_renamed_node_still_finds_its_bug() {
         fs::write(desk.0.join("old.json"), recipe).unwrap();
         has(&desk.run("replay old.json", 1), &format!("✗ {new}/{bug}"));
     }
+}
+
+/// Saves a run of the explorer as earlier releases did, with only the files that a replay reads.
+fn save_schedule(desk: &Desk, node: &str, workload: &str, steps: &[&str]) {
+    let mut bounds = json!(Bounds { expiries: Budget(2), ..Bounds::calm() });
+    if node == "view-change" {
+        // This node reads its clock, so its timers only expire after a tick.
+        bounds["clocks"] = json!({ "tick_ns": 10_000_000_000_u64, "ticks": 2, "skew": 1 });
+    }
+
+    let schedule = json!({
+        "format": "splitbrain-schedule",
+        "version": 1,
+        "program": node,
+        "bounds": bounds,
+        "steps": steps,
+    });
+    let run = desk.0.join("run");
+    fs::create_dir_all(&run).expect("the desk can be written");
+    for (name, value) in [("schedule", schedule), ("verdict", json!({ "workload": workload }))] {
+        fs::write(run.join(format!("{name}.json")), value.to_string()).expect("it can be written");
+    }
+}
+
+#[test]
+fn a_schedule_with_old_names_still_replays() {
+    let desk = Desk::new("old-schedules");
+    let check = |node: &str, workload: &str, steps: &[&str]| {
+        save_schedule(&desk, node, workload, steps);
+        desk.run("replay run", 0)
+    };
+
+    let election = [
+        "expire n1: Silence",
+        "deliver n1 to n2: Elect { term: 1, log: Mark { term: 0, length: 0 } }",
+        "deliver n2 to n1: Vote { term: 1 }",
+        "deliver n1 to n2: Append { term: 1, round: 0, after: Mark { term: 0, length: 0 }, \
+         entries: [Entry { place: 0, term: 1, command: None }], committed: 0 }",
+        "deliver n2 to n1: Have { term: 1, round: 0, length: 1 }",
+    ];
+    check("raft-snapshots", "lin-kv", &election);
+
+    let forwarding = [
+        "ask c2 to n2: Store(Write { key: 4, value: 4 }) (1)",
+        "deliver n2 to n1: Ask { id: RequestId { client: 1, sequence: 0 }, \
+         request: Write { key: 4, value: 4 } }",
+    ];
+    check("resharding", "sharded-kv", &forwarding);
+
+    let probes = [
+        "expire n1: Period",
+        "expire n1: Patience",
+        "deliver n1 to n3: Ping { asker: n1, news: [] }",
+        "deliver n1 to n2: Probe { target: n3, news: [] }",
+    ];
+    check("swim-piggyback", "membership", &probes);
+
+    check("view-change", "lin-kv", &["tick n2", "expire n2: Silence"]);
+    has(&check("or-set", "g-set", &[]), "✓ or-set-g-set");
 }
 
 /// The folder of a node's program in the cache, which is emptied.

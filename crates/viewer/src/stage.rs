@@ -5,7 +5,6 @@
 //! READ NEXT   pieces.rs, ../../simulator/runner/src/stage.rs
 
 use std::fs;
-use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
@@ -67,21 +66,15 @@ pub(crate) fn film(site: &Site, content: &Value) -> Result<Vec<u8>> {
     let piece = piece(site, &id)?;
     let order = piece.order(bug.as_deref(), &play)?;
     let _alone = piece.is_exercise.then(|| site.simulating.lock());
-    record(&site.program, &order, |command| {
-        branches::wait_for(command.args(piece.is_exercise.then_some("--exercise")))
-    })
-}
 
-/// Passes a `splitbrain stage` command to `run`, and returns the film that it has written.
-fn record(
-    program: &Path,
-    order: &Value,
-    run: impl FnOnce(&mut Command) -> Result<()>,
-) -> Result<Vec<u8>> {
     let directory = tempfile::tempdir().context("failed to create a temporary directory")?;
     let [order_file, film_file] = ["order.json", "film"].map(|name| directory.path().join(name));
 
     fs::write(&order_file, order.to_string())?;
-    run(Command::new(program).arg("stage").arg(&order_file).arg(&film_file))?;
+
+    let mut command = Command::new(&site.program);
+    command.arg("stage").arg(&order_file).arg(&film_file);
+    branches::wait_for(command.args(piece.is_exercise.then_some("--exercise")))?;
+
     Ok(fs::read(&film_file)?)
 }
