@@ -8,6 +8,7 @@ use splitbrain_course::project::{Files, project};
 use crate::lab::Lab;
 
 const RAFT: &str = "store/src/node/raft.rs";
+const WINDOWS_FILE: &str = "store/src/node/raft/election.rs";
 
 /// Uses the old names in ways that the course doesn't, next to other things with the same names.
 const OWN_CODE: &str = r#"
@@ -87,6 +88,8 @@ fn old_lab(name: &str, own_code: &str) -> (Lab, Files) {
 
     let mut files = old_node();
     files.entry(RAFT.into()).or_default().push_str(own_code);
+    files.entry(WINDOWS_FILE.into()).and_modify(|text| *text = text.replace('\n', "\r\n"));
+
     for (file, text) in &files {
         lab.write(file, text);
     }
@@ -109,6 +112,7 @@ fn an_upgrade_renames_the_interface_and_keeps_the_code_and_its_medals() {
     fs::remove_file(lab.0.join("kept")).unwrap();
     lab.says("init .", 0, "Your previous files are in kept/1-before-upgrade.");
     assert!(lab.read(RAFT).ends_with(UPGRADED_CODE), "{}", lab.read(RAFT));
+    assert!(lab.read(WINDOWS_FILE).contains("self.election_elapsed = 0;\r\n"));
     assert_eq!(lab.says("list", 0, ""), medals);
     for (file, text) in &old {
         assert_eq!(lab.read(&file.replacen("store", "kept/1-before-upgrade", 1)), *text);

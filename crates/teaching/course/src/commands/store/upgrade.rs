@@ -108,11 +108,17 @@ impl Upgrade {
     }
 
     fn compile(&self, files: &Files) -> Result<Built> {
+        // The compiler reports offsets, so it must see `\n` line endings, as the migration does.
+        let mut copy = self.store.clone();
+        for (file, text) in files {
+            copy.files.insert(Path::new(STORE).join(file), text.clone().into());
+        }
+
         let meter = Meter { on: Session::here(false).progress };
         let build = Build {
             root: &self.root,
             folder: self.step,
-            snapshot: &self.store.with_store_sources(files),
+            snapshot: &copy,
             colour: Colour::Never,
             foreign: None,
             stop: &AtomicBool::new(false),
