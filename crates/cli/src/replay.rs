@@ -172,10 +172,10 @@ fn of_a_program(
     whole!(
         {
             crate::received::approve_program(recipe, consent)?;
-            crate::test::note_other_simulator(recipe)?;
+            let doubt = crate::test::note_other_simulator(recipe)?;
             let mut program = nodes::program(&recipe.program);
             program.subject = Some(crate::test::subject_of(recipe)?);
-            Ok(options.repeat(recipe, folder, &program)?)
+            Ok(options.repeat(recipe, folder, &program, doubt)?)
         },
         (recipe, folder, options, consent)
     )

@@ -134,6 +134,12 @@ pub fn time(text: &str, unit: Duration) -> Option<Duration> {
         let (name, after) =
             after.split_at(after.find(|it: char| !it.is_alphabetic()).unwrap_or(after.len()));
 
+        let name = match name {
+            "millisecond" | "milliseconds" => "ms",
+            "micros" | "microsecond" | "microseconds" | "μs" => "us",
+            known_to_humantime => known_to_humantime,
+        };
+
         // humantime only gets the unit: it would reject `1,500ms`, and read `1 5s` as 15 seconds.
         let unit = humantime::parse_duration(&format!("1{name}")).ok()?;
         billionths = billionths.checked_add(number.checked_mul(unit.as_nanos())?)?;
@@ -231,6 +237,8 @@ mod tests {
             ("1k", 1_000_000),
             (".5 minutes", 30_000),
             ("1d", 86_400_000),
+            ("500 milliseconds", 500),
+            ("2000μs", 2),
         ] {
             assert_eq!(time(text, second), Some(ms(millis)), "{text}");
             assert_eq!(time(&shown(ms(millis)), Duration::ZERO), Some(ms(millis)));

@@ -217,17 +217,19 @@ pub(crate) fn as_node(file: &str, words: &[String]) -> Result<u8> {
     Ok(status)
 }
 
-/// Warns if another splitbrain simulated the machines of a saved run.
-pub(crate) fn note_other_simulator(recipe: &Recipe) -> Result<()> {
+/// Says if another splitbrain simulated the machines of a saved run, and returns why a pass would
+/// then prove nothing.
+pub(crate) fn note_other_simulator(recipe: &Recipe) -> Result<Option<String>> {
     let simulated = recipe.processes.as_ref().filter(|processes| processes.simulated);
     let saved_by = simulated.map(|processes| SavedBy(processes.saved_by.clone()));
-    let Some(program) = saved_by.and_then(|it| it.other_program()) else { return Ok(()) };
+    let Some(program) = saved_by.and_then(|it| it.other_program()) else { return Ok(None) };
 
-    let note = format!(
-        "note: {program} saved this run, so its timing may differ. If it passes, that does not \
-         prove a fix; run 'splitbrain test --simulate' again."
-    );
-    Ok(write_err(&(wrapped(&note, 78, 6).join("\n") + "\n"))?)
+    let note = format!("note: {program} saved this run, so its timing may differ");
+    write_err(&(wrapped(&note, 78, 6).join("\n") + "\n"))?;
+
+    let doubt = "the faults may have missed the bug, because the simulator has changed; run \
+                 'splitbrain test --simulate' again";
+    Ok(Some(doubt.into()))
 }
 
 /// The program in another language that a recipe names.

@@ -129,6 +129,12 @@ fn a_released_processes_recipe_still_replays() {
     let (here, recipe) = (folder("processes"), include_str!("processes-recipe.json"));
     fs::write(here.join("recipe.json"), recipe.replace("PROGRAMS", PROGRAMS)).unwrap();
     check(&here, "replay recipe.json --trust", 1, &["SET-LOST", "an earlier splitbrain saved"]);
+
+    let mut harmless: serde_json::Value =
+        serde_json::from_str(&recipe.replace("PROGRAMS", PROGRAMS)).unwrap();
+    harmless["faults"] = serde_json::json!([]);
+    fs::write(here.join("recipe.json"), harmless.to_string()).unwrap();
+    check(&here, "replay recipe.json --trust", 2, &["simulator has changed"]);
 }
 
 #[test]

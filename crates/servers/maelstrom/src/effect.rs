@@ -44,7 +44,7 @@ pub struct Effect {
 }
 
 impl Effect {
-    /// The kind as reports show it. JSON output keeps the released name.
+    /// The kind as reports show it. JSON has `kind` itself, which scripts match on.
     pub fn label(&self) -> &'static str {
         if self.kind == "lost folder" { "disk wipe" } else { self.kind }
     }

@@ -100,7 +100,7 @@ impl Replay {
     pub(crate) fn run(&self, program: &Program) -> Result<u8> {
         match self.saved()? {
             Saved::Recipe(file, folder) => {
-                self.repeat(&read_recipe(&file)?, folder.as_deref(), program)
+                self.repeat(&read_recipe(&file)?, folder.as_deref(), program, None)
             }
             Saved::Schedule(file) => explore::replay(&file, self.events, program),
             Saved::Events(folder) => {
@@ -112,11 +112,12 @@ impl Replay {
         }
     }
 
-    /// Runs a recipe, which comes from this folder.
+    /// Runs a recipe, which comes from this folder. A `doubt` says why a pass would prove nothing,
+    /// and makes it inconclusive.
     ///
     /// # Errors
     /// When the node cannot run the recipe, or the run cannot be written.
-    pub fn repeat(&self, recipe: &Recipe, folder: Option<&Path>, program: &Program) -> Result<u8> {
+    pub fn repeat(&self, recipe: &Recipe, folder: Option<&Path>, program: &Program, doubt: Option<String>) -> Result<u8> {
         let subject = program.subject()?;
         if let Some(out) = &self.out {
             return Ok(u8::from(!runs::rerun(subject, recipe, out)?.verdict.findings.is_empty()));
@@ -124,6 +125,7 @@ impl Replay {
         let shrinking = Effort { runs: 5_000, threads: cores(), alone: true };
         let effort = if self.shrink { shrinking } else { Effort::NONE };
         let session = program.session(self.json);
-        Ok(session.retell(subject, recipe, effort, self.events, folder)?.validity().exit_status())
+        let report = session.retell(subject, recipe, effort, self.events, folder, doubt)?;
+        Ok(report.validity().exit_status())
     }
 }

@@ -50,13 +50,17 @@ impl<N: Node> EventLoop<N> {
     }
 
     /// Fires timers until an event arrives. Returns `None` once the channel is closed.
+    ///
+    /// Whoever moves a manual clock also decides when its timers fire.
     pub fn next_event<T, I: Io<N>>(
         &mut self,
         events: &Receiver<T>,
         io: &mut I,
     ) -> Result<Option<T>, I::Error> {
         loop {
-            self.fire_timers(io)?;
+            if let Clock::Real(..) = self.host.clock() {
+                self.fire_timers(io)?;
+            }
             io.flush()?;
 
             // Only an event can move a manual clock.
@@ -185,6 +189,18 @@ mod tests {
         node.fire_timers(&mut log).unwrap();
         assert_eq!(log, ["sync 1/1", "send 5"]);
         assert_eq!(node.host.context().disk.unsynced(), 0);
+    }
+
+    #[test]
+    fn waiting_fires_no_timer_on_a_manual_clock() {
+        let mut log = Vec::new();
+        let mut node = start(Clock::Manual(Time::ZERO), 5, &mut log);
+        node.host.set_clock(Clock::Manual(Time::ZERO + ms(10)));
+
+        let (_, events) = channel::<()>();
+
+        assert_eq!(node.next_event(&events, &mut log), Ok(None));
+        assert_eq!(log, [""; 0]);
     }
 
     #[test]

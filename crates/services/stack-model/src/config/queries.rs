@@ -20,8 +20,6 @@ const MYSQL_SESSION: &str = r#"MYSQL_PWD=$4 exec "$client" --no-defaults $login 
     --default-character-set=utf8mb4 --unbuffered --force -h "$1" -P "$2" -u "$3" -D "$5""#;
 
 /// The same arguments, followed by the query and the layout option.
-///
-/// By default, SQLite reads a misspelled `"column"` as a string, and the check would never fail.
 const MYSQL: &str = r#"rows=$(MYSQL_PWD=$4 "$client" --no-defaults $login --batch --raw \
     --default-character-set=utf8mb4 -h "$1" -P "$2" -u "$3" -D "$5" -e "$6" "$7") || exit"#;
 

@@ -23,7 +23,7 @@ use crate::saved::read_text;
 /// The file with the steps of a kept run.
 pub(crate) const SCHEDULE: &str = "schedule.json";
 const FORMAT: &str = "splitbrain-schedule";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 /// The steps of a counterexample, as a file.
 #[derive(Serialize, Deserialize)]
@@ -42,8 +42,8 @@ pub(crate) struct Schedule {
 impl Schedule {
     pub(crate) fn parse(text: &str) -> Result<Self> {
         let mut schedule: Self = serde_json::from_str(text)?;
-        if schedule.format != FORMAT || schedule.version != VERSION {
-            bail!("not {FORMAT} version {VERSION}");
+        if schedule.format != FORMAT || !(1..=VERSION).contains(&schedule.version) {
+            bail!("not {FORMAT} version 1 to {VERSION}");
         }
 
         migration::migrate(&mut schedule);

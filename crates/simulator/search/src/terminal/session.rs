@@ -160,7 +160,7 @@ impl Session {
 
     /// Runs one recipe again, and prints at most `events` of its events and the verdict. The run is
     /// not saved again; `kept` is the folder that it comes from. If `json` is set, only the verdict
-    /// is printed.
+    /// is printed. A `doubt` is a reason to call a pass inconclusive.
     ///
     /// # Errors
     /// When the recipe cannot be run, or the output cannot be written.
@@ -171,8 +171,13 @@ impl Session {
         effort: Effort,
         events: usize,
         kept: Option<&Path>,
+        doubt: Option<String>,
     ) -> Result<Report, SessionError> {
-        let report = Report::replay(subject, recipe.clone(), effort)?;
+        let mut report = Report::replay(subject, recipe.clone(), effort)?;
+        if doubt.is_some() && report.validity() == Validity::Valid {
+            report.undecided = (report.worlds, doubt);
+        }
+
         if self.json {
             write_out(&format!("{:#}\n", report.describe()))?;
             return Ok(report);

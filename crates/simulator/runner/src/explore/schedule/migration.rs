@@ -1,7 +1,7 @@
 //! Migrates the names in a saved schedule.
 //!
-//! A step quotes a message or a timer, and four nodes have renamed some of theirs. None of the old
-//! names is in use again, so the steps of a current schedule pass through unchanged.
+//! A step quotes a message or a timer, and four nodes have renamed some of theirs. Version 1 may
+//! have either kind of name. None of the old ones is in use again, so the new ones pass unchanged.
 
 use super::Schedule;
 
@@ -37,6 +37,10 @@ const RENAMED: [(&str, &[(&str, &str)]); 4] = [
 ];
 
 pub(super) fn migrate(schedule: &mut Schedule) {
+    if schedule.version > 1 {
+        return;
+    }
+
     if let Some(around) = &mut schedule.around {
         splitbrain_sim::migrate_node_name(&mut around.program, &around.workload);
     }
