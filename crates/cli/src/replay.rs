@@ -9,7 +9,7 @@ use splitbrain_course::commands::{self as course, Consent};
 use splitbrain_report::{
     Evidence, all_shapes, same_as_text, transcript, whole_story, with_lies_marked,
 };
-use splitbrain_run_files::kept::{Kept, about_from_verdict, is_of_a_program};
+use splitbrain_run_files::open::{Kept, about_from_verdict, is_of_a_program};
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_runner::replay::{Replay, Saved};
 use splitbrain_runner::{Command, explore, read_recipe};

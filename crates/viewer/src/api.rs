@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use splitbrain_core::{EventId, MessageId, Trace};
 use splitbrain_report::trace_file::{About, without_bodies};
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_run_files::run_formats::RunFormat;
 
 use crate::server::{Answer, DATA, Request};

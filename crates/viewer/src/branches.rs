@@ -23,7 +23,7 @@ use splitbrain_builder::Node;
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_core::{EventId, NodeId, Time};
 use splitbrain_report::told;
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_search::runs;
 use splitbrain_sim::{Choice, Config, Recipe};
 

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use splitbrain_builder::Sources;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_run_files::picture;
 use splitbrain_term::text::shown;
 

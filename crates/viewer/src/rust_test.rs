@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use anyhow::{Context, Result};
-use splitbrain_run_files::kept::{Kept, is_of_a_program};
+use splitbrain_run_files::open::{Kept, is_of_a_program};
 use splitbrain_term::text::shown;
 
 use crate::lab::Lab;

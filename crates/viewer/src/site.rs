@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use splitbrain_core::SharedSort;
 use splitbrain_report::chart::Chart;
 use splitbrain_report::trace_file::{self, About, MAGIC};
-use splitbrain_run_files::kept::{self, Kept};
+use splitbrain_run_files::open::{self, Kept};
 use splitbrain_search::runs;
 
 use crate::lab::Lab;
@@ -161,7 +161,7 @@ impl Site {
     /// The run as a trace file.
     pub(crate) fn trace_file(&self, path: &Path) -> Result<Vec<u8>> {
         if self.history_in(path).is_none() {
-            let bytes = kept::bytes(&trace(path)?)?;
+            let bytes = open::bytes(&trace(path)?)?;
             if bytes.starts_with(MAGIC) {
                 return Ok(bytes);
             }
@@ -180,7 +180,7 @@ impl Site {
 
         let mut about = match trace_file::about(File::open(trace(path)?)?) {
             Some(about) => about,
-            None if path.is_dir() => kept::about_from_verdict(path)?,
+            None if path.is_dir() => open::about_from_verdict(path)?,
             None => self.read(path)?.about.clone(),
         };
         if let (Some(program), Some(workload)) = (&mut about.program, &about.workload) {
@@ -193,7 +193,7 @@ impl Site {
 
 /// A shift has a dashboard, but no trace.
 pub(crate) fn has_run(directory: &Path) -> bool {
-    kept::trace_in(directory).or_else(|| dashboard_file(directory)).is_some()
+    open::trace_in(directory).or_else(|| dashboard_file(directory)).is_some()
 }
 
 pub(crate) fn dashboard_file(run: &Path) -> Option<PathBuf> {
@@ -223,7 +223,7 @@ pub(crate) fn calls(run: &Path) -> Option<PathBuf> {
 /// The file with the events of the run in this folder, or in this file.
 pub(crate) fn trace(path: &Path) -> Result<PathBuf> {
     if path.is_dir() {
-        return kept::trace_in(path).context("this run no longer exists");
+        return open::trace_in(path).context("this run no longer exists");
     }
     ensure!(path.is_file(), "this run no longer exists");
     Ok(path.into())

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use splitbrain_checkers::show::place::escaped;
-use splitbrain_run_files::kept::{self, Kept};
+use splitbrain_run_files::open::{self, Kept};
 use splitbrain_search::runs;
 use splitbrain_term::text::shown;
 use splitbrain_term::write_out;
@@ -35,7 +35,7 @@ impl View {
     /// The file or folder and the port, if the user has named a history. It must be judged first.
     pub fn history(&self) -> Option<(PathBuf, u16)> {
         let found = runs::find(runs::RUNS.as_ref(), self.run.as_ref()?).ok()?;
-        kept::has_history(&found).then_some((found, self.port))
+        open::has_history(&found).then_some((found, self.port))
     }
 }
 
@@ -143,7 +143,7 @@ fn chosen(wanted: Option<&str>) -> Result<(Site, String)> {
         let name = site.file_name().context("the path has no file name")?;
         return Ok((site, format!("runs/{name}")));
     }
-    kept::refuse_history(&found)?;
+    open::refuse_history(&found)?;
     ensure!(has_run(&found), "{} has no run", found.display());
     // The run may be in another folder. Then the other runs of that folder are shown, too.
     let folder = found.canonicalize()?;

@@ -83,7 +83,7 @@ pub(super) const GRANTS: &[(&str, &[&str], &str)] = &[
         "threads carry out several tasks at once; the result is the same on any number of them",
     ),
     (
-        "crates/simulator/search/src/terminal/runs.rs",
+        "crates/simulator/search/src/runs.rs",
         &["std::fs", "fs::"],
         "runs are kept in .splitbrain/runs",
     ),

@@ -14,7 +14,7 @@ use splitbrain_histories::record::Moment;
 use splitbrain_histories::{Record, Value};
 use splitbrain_report::trace_file::{About, Timing};
 use splitbrain_report::{Evidence, StoryLine};
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_term::text::shown;
 use splitbrain_term::write_out;
 

@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
 
+use crate::compression::{decompressed, is_compressed};
 use crate::image::{ARCHITECTURE, Description};
 
-const GZIP: [u8; 2] = [0x1f, 0x8b];
-const ZSTD: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 const MEMBERS_MAX: usize = 10_000;
 const JSON_BYTES_MAX: u64 = 4 << 20;
 /// How deeply symlinks and indexes may be nested.
@@ -74,7 +73,7 @@ impl Archive {
         ensure!(file.metadata()?.is_file(), NOT_AN_IMAGE);
         ensure!(file.metadata()?.len() <= bytes_max, too_large(bytes_max));
         let mut reader = BufReader::new(file.try_clone()?);
-        if [&GZIP[..], &ZSTD].iter().any(|magic| starts_with(&mut reader, magic)) {
+        if is_compressed(&mut reader) {
             file = tempfile::tempfile_in(scratch)?;
             let copied = io::copy(&mut decompressed(reader)?.take(bytes_max + 1), &mut file)?;
             ensure!(copied <= bytes_max, too_large(bytes_max));
@@ -175,20 +174,6 @@ impl Members {
 
 pub(crate) fn too_large(bytes_max: u64) -> String {
     format!("it is larger than the limit of {} GiB", bytes_max >> 30)
-}
-
-fn starts_with(reader: &mut impl BufRead, magic: &[u8]) -> bool {
-    reader.fill_buf().is_ok_and(|start| start.starts_with(magic))
-}
-
-fn decompressed<'a>(mut reader: impl BufRead + 'a) -> Result<Box<dyn Read + 'a>> {
-    Ok(if starts_with(&mut reader, &GZIP) {
-        Box::new(flate2::bufread::MultiGzDecoder::new(reader))
-    } else if starts_with(&mut reader, &ZSTD) {
-        Box::new(ruzstd::decoding::StreamingDecoder::new(reader).map_err(|why| anyhow!("{why}"))?)
-    } else {
-        Box::new(reader)
-    })
 }
 
 /// Resolves `.` and `..` in the name of a member. The result is only a key, never a real path.

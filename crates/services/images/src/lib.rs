@@ -12,6 +12,7 @@
 
 mod archive;
 pub mod compose;
+mod compression;
 mod engine;
 mod image;
 mod paths;

@@ -8,7 +8,7 @@ use splitbrain_report::trace_file::Timing;
 use splitbrain_report::{Caption, Style, transcript};
 use splitbrain_term::text::{clock, plural, shown};
 
-use crate::kept::Kept;
+use crate::open::Kept;
 use crate::page::meaning;
 
 /// The maximum number of events on the page.

@@ -14,7 +14,7 @@ use splitbrain_report::{Caption, mermaid, trace_file};
 use splitbrain_search::runs;
 use splitbrain_term::nearest;
 
-use crate::kept::Kept;
+use crate::open::Kept;
 
 /// A format of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -17,10 +17,10 @@ use splitbrain_term::{write_err, write_out};
 use crate::clusters::{self, Clusters};
 use crate::deploying::{self, Deploying};
 use crate::error::{Context, Result, bail};
+use crate::input_files::read_baseline;
 use crate::options::{Given, JSON, Opt, Usage};
 use crate::outputs::{self, Kind};
 use crate::program::Program;
-use crate::saved::read_baseline;
 use crate::settings::SEEDS_UNDER_LOAD;
 use crate::setup;
 

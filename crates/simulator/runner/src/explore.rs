@@ -17,9 +17,9 @@ use splitbrain_term::{clear_status, show_status};
 
 use crate::clusters::cores;
 use crate::error::{Result, bail};
+use crate::input_files::read_recipe;
 use crate::options::Given;
 use crate::program::{Program, expect_workload};
-use crate::saved::read_recipe;
 use around::Run;
 use report::{Report, looked};
 

@@ -23,10 +23,10 @@ mod settings;
 mod clusters;
 pub mod columns;
 mod deploying;
+mod input_files;
 pub mod options;
 pub mod outputs;
 mod progress;
-mod saved;
 mod setup;
 
 // The commands.
@@ -45,9 +45,9 @@ pub use clusters::{Clusters, consistency_model, cores};
 pub use command::{COULD_NOT_RUN, Command, main};
 pub use error::{Error, Result};
 pub use git_ignore::ignore_in_git;
+pub use input_files::{HISTORY, is_history, read_baseline, read_recipe, read_text};
 pub use model::{Code, SmallCluster};
 pub use program::{Program, Stop, Typed, built_in};
 pub use progress::{SHRINK_OF_PROCESSES, watched};
-pub use saved::{HISTORY, is_history, read_baseline, read_recipe, read_text};
 pub use settings::described;
 pub use settings::{Settings, Tolerates};

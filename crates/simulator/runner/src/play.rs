@@ -10,9 +10,9 @@ use splitbrain_search::{Keep, Session, runs};
 use splitbrain_term::{nearest, write_out};
 
 use crate::error::{Context, Result, bail};
+use crate::input_files::read_text;
 use crate::options::{Given, Opt, Usage};
 use crate::program::Program;
-use crate::saved::read_text;
 use crate::stage;
 
 /// The command and its options.

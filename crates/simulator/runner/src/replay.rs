@@ -8,10 +8,10 @@ use splitbrain_sim::{Effort, Recipe};
 use crate::clusters::cores;
 use crate::error::{Result, bail};
 use crate::explore::{self, SCHEDULE};
+use crate::input_files::read_recipe;
 use crate::options::{Given, JSON, Opt, Usage};
 use crate::outputs;
 use crate::program::Program;
-use crate::saved::read_recipe;
 
 /// The command and its options.
 pub const USAGE: Usage = Usage {
@@ -117,7 +117,13 @@ impl Replay {
     ///
     /// # Errors
     /// When the node cannot run the recipe, or the run cannot be written.
-    pub fn repeat(&self, recipe: &Recipe, folder: Option<&Path>, program: &Program, doubt: Option<String>) -> Result<u8> {
+    pub fn repeat(
+        &self,
+        recipe: &Recipe,
+        folder: Option<&Path>,
+        program: &Program,
+        doubt: Option<String>,
+    ) -> Result<u8> {
         let subject = program.subject()?;
         if let Some(out) = &self.out {
             return Ok(u8::from(!runs::rerun(subject, recipe, out)?.verdict.findings.is_empty()));

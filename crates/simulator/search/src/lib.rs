@@ -1,8 +1,8 @@
 //! Runs a node with many seeds, to find a failure, measure a load or grade an exercise.
 //!
 //! `campaign` finds the first failure, and shrinks it. `sweep` finds the capacity, `coverage`
-//! says what the runs reached, and `comparison` compares two nodes. `terminal` prints their progress
-//! and saves runs, and `grade` awards medals for exercises.
+//! says what the runs reached, and `comparison` compares two nodes. `terminal` prints their progress,
+//! `runs` saves them, and `grade` awards medals for exercises.
 
 mod account;
 mod campaign;
@@ -11,6 +11,8 @@ mod coverage;
 mod judging;
 mod sweep;
 
+pub mod runs;
+mod session_error;
 mod terminal;
 
 pub mod grade;
@@ -23,8 +25,7 @@ pub use campaign::{
 pub use coverage::Coverage;
 pub use grade::task;
 pub use judging::judging;
+pub use runs::Keep;
+pub use session_error::SessionError;
 pub use sweep::Sweep;
-pub use terminal::runs;
-pub use terminal::runs::Keep;
 pub use terminal::session::Session;
-pub use terminal::session_error::SessionError;

@@ -7,9 +7,9 @@
 //!             and Unix sockets, it keeps them from other processes, whatever call sends them.
 //! CAVEATS     Landlock does not know the owner, the mode and the times of a file, and before Linux
 //!             6.2 it does not know truncation. So the calls that change them are forbidden.
-//! READ NEXT   linux/calls.rs, landlock(7)
+//! READ NEXT   linux/seccomp.rs, landlock(7)
 
-mod calls;
+mod seccomp;
 
 use std::os::unix::fs::lchown;
 use std::path::Path;
@@ -66,7 +66,7 @@ pub(super) fn give_up(rights: &Rights) -> Result<Vec<&'static str>> {
         setresgid(nobody.gid, nobody.gid, nobody.gid).context("failed to set the group ID")?;
         setresuid(nobody.uid, nobody.uid, nobody.uid).context("failed to set the user ID")?;
     }
-    if calls::give_up(rights).is_ok() {
+    if seccomp::give_up(rights).is_ok() {
         set_up.push(NETWORK);
     }
     Ok(set_up)

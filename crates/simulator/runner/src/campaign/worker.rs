@@ -279,7 +279,7 @@ fn address(typed: &str) -> Result<String> {
     if typed.contains("://") {
         return Ok(typed.to_owned());
     }
-    let text = crate::saved::read_text(typed.as_ref());
+    let text = crate::input_files::read_text(typed.as_ref());
     let text = text.context(format_args!("{typed:?} is not a URL or a file containing a URL"))?;
     Ok(text.trim().to_owned())
 }

@@ -17,8 +17,8 @@ use splitbrain_term::write_out;
 
 use super::around::Run;
 use crate::error::{Context, Result, bail};
+use crate::input_files::read_text;
 use crate::program::Program;
-use crate::saved::read_text;
 
 /// The file with the steps of a kept run.
 pub(crate) const SCHEDULE: &str = "schedule.json";

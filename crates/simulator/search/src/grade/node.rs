@@ -26,7 +26,7 @@ use splitbrain_term::text::plural;
 
 use super::{Attempts, Clusters, Graded, Grader, Proof, Runs, Standing};
 use crate::campaign::{CampaignOptions, Control, Plan, Progress, Report, campaign};
-use crate::terminal::session_error::SessionError;
+use crate::session_error::SessionError;
 use missed::Missed;
 use prove::Prover;
 

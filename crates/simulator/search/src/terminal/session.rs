@@ -26,8 +26,8 @@ use splitbrain_term::{clear_status, show_status, write_err, write_out};
 
 use crate::campaign::{CampaignOptions, Control, Failure, Plan, Progress, Report, campaign};
 use crate::coverage::Coverage;
-use crate::terminal::runs::{self, Keep};
-use crate::terminal::session_error::SessionError;
+use crate::runs::{self, Keep};
+use crate::session_error::SessionError;
 
 /// The settings of a session.
 #[derive(Clone, Debug)]

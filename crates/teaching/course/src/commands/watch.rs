@@ -27,7 +27,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_report::Style;
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_runner::columns::COLUMNS;
 use splitbrain_search::grade::{Medal, Standing};
 use splitbrain_sim::Choice;

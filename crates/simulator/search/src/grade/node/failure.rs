@@ -14,7 +14,7 @@ use super::screen::{self, Failed};
 use super::{GradeError, Grading, Tried};
 use crate::campaign::Report;
 use crate::grade::{Graded, Runs};
-use crate::terminal::runs::{self, Keep};
+use crate::runs::{self, Keep};
 use crate::terminal::session::{Session, counts_of};
 
 /// The maximum number of decisive events in the story.

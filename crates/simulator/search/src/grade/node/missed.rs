@@ -17,7 +17,7 @@ use splitbrain_term::text::count;
 use crate::campaign::{Failure, Plan, Report, shrink_failure};
 use crate::grade::Clusters;
 use crate::grade::graded::{failed_in, first_missed};
-use crate::terminal::runs;
+use crate::runs;
 use crate::terminal::session::Session;
 
 /// The worst cluster for a limit.

@@ -10,8 +10,8 @@ use splitbrain_term::{write_err, write_out};
 use super::{Meter, Session};
 use crate::campaign::{Control, Plan};
 use crate::comparison::{Baseline, Comparison};
-use crate::terminal::runs;
-use crate::terminal::session_error::SessionError;
+use crate::runs;
+use crate::session_error::SessionError;
 
 impl Session {
     /// [Measures](Baseline::measure) a baseline, and shows the progress.

@@ -10,8 +10,8 @@ use splitbrain_term::write_out;
 
 use super::Session;
 use crate::campaign::Report;
-use crate::terminal::runs::{self, Keep};
-use crate::terminal::session_error::SessionError;
+use crate::runs::{self, Keep};
+use crate::session_error::SessionError;
 
 /// The maximum number of lines for limits below an ordinary verdict.
 const LIMITS_MAX: usize = 8;

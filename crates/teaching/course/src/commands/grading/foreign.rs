@@ -19,7 +19,7 @@ use anyhow::{Context, Result, bail, ensure};
 use splitbrain_builder::process::MEMORY_MAX;
 use splitbrain_builder::workspace;
 use splitbrain_core::caught;
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_search::grade::{Exercise, Graded, Medal, Standing};
 use splitbrain_search::runs;
 use splitbrain_sim::measures::Reading;

@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicBool;
 use anyhow::{Context, Result, ensure};
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_report::Colour;
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_search::grade::Without;
 use splitbrain_sim::Recipe;
 

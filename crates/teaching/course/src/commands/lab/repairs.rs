@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use splitbrain_core::SharedSort;
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_search::grade::{Graded, Medal, Standing};
 
 use super::snapshot::{Snapshot, Version};

@@ -13,7 +13,7 @@ use std::path::Path;
 
 use splitbrain_core::{EventId, EventKind, NodeId};
 use splitbrain_report::{Evidence, RunStep, StepShapes, Style, signs, steps, with_lies_marked};
-use splitbrain_run_files::kept::Kept;
+use splitbrain_run_files::open::Kept;
 use splitbrain_sim::{Choice, Recorded};
 use splitbrain_term::text::{shown, source, width, wrapped};
 

@@ -20,7 +20,7 @@ use splitbrain_report::{
 use splitbrain_sim::{Effort, Recipe, Run, Subject, run_with_states};
 
 use crate::campaign::{Report, is_under_load};
-use crate::terminal::session_error::SessionError;
+use crate::session_error::SessionError;
 
 /// The folder that holds all runs, relative to the folder where the program was started.
 pub const RUNS: &str = ".splitbrain/runs";
