@@ -107,6 +107,13 @@ fn an_upgrade_renames_the_interface_and_keeps_the_code_and_its_medals() {
     let said = lab.says("check store-election", 0, "warning: failed to update your store");
     assert!(said.contains("scenarios") && !said.contains("skipped"), "{said}");
     assert!(is_unchanged());
+
+    // `list` only shows the medals of the current stage.
+    lab.edit(
+        ".splitbrain/state.toml",
+        "current = \"store-shards\"",
+        "current = \"store-election\"",
+    );
     let medals = lab.says("list", 0, "");
 
     fs::remove_file(lab.0.join("kept")).unwrap();
