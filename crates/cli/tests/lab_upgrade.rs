@@ -104,16 +104,12 @@ fn an_upgrade_renames_the_interface_and_keeps_the_code_and_its_medals() {
     // Without a backup, nothing is renamed. The scenarios still understand the old messages.
     fs::remove_dir_all(lab.0.join("kept")).unwrap();
     lab.write("kept", "not a directory");
-    let said = lab.says("check store-election", 0, "warning: failed to update your store");
+    let said = lab.says("check store-machine", 0, "warning: failed to update your store");
     assert!(said.contains("scenarios") && !said.contains("skipped"), "{said}");
     assert!(is_unchanged());
 
     // `list` only shows the medals of the current stage.
-    lab.edit(
-        ".splitbrain/state.toml",
-        "current = \"store-shards\"",
-        "current = \"store-election\"",
-    );
+    lab.edit(".splitbrain/state.toml", "current = \"store-shards\"", "current = \"store-machine\"");
     let medals = lab.says("list", 0, "");
 
     fs::remove_file(lab.0.join("kept")).unwrap();
