@@ -1,4 +1,4 @@
-//! The stories that everyone should know: the scenarios in `demos/scenarios/`, built into the program.
+//! The stories that everyone should know: the built-in scenarios from `demos/scenarios/`.
 
 use std::io::{self, IsTerminal, Write as _};
 use std::process::Stdio;

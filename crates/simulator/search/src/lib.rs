@@ -1,7 +1,7 @@
 //! Runs a node with many seeds, to find a failure, measure a load or grade an exercise.
 //!
-//! `campaign` finds the first failure, and shrinks it. `sweep` finds the capacity, `coverage`
-//! says what the runs reached, and `comparison` compares two nodes. `terminal` prints their progress,
+//! `campaign` finds the first failure, and shrinks it. `sweep` finds the capacity, `coverage` says
+//! what the runs reached, and `comparison` compares two nodes. `terminal` prints their progress,
 //! `runs` saves them, and `grade` awards medals for exercises.
 
 mod account;
