@@ -35,9 +35,8 @@ fn an_upgrade_keeps_the_code_and_the_medals() {
 
             // Without `won_by`, nobody knows which code earned a medal, so it is shown as `o`.
             if result.get("won_by").is_some() {
-                let stars = format!("{:.<3}", "*".repeat(medals(result).len()));
                 select(lab, name);
-                check(lab, "list", 0, &format!("{stars}  {name} "));
+                check(lab, "list", 0, &format!("{}  {name} ", stars(result)));
             }
         }
     });
@@ -127,6 +126,18 @@ fn results(lab: &Path) -> Table {
 fn medals(result: &Value) -> Vec<&str> {
     let medals = result["medals"].as_array().expect("it is a list");
     medals.iter().filter_map(Value::as_str).collect()
+}
+
+/// How `list` shows the medals. The lab's last code earned `correct`, but maybe not the others.
+fn stars(result: &Value) -> String {
+    let won_by = &result["won_by"];
+    let star = |medal: &str| match won_by.get(medal) {
+        Some(version) if *version == won_by["correct"] => '*',
+        Some(_) => 'o',
+        None => '.',
+    };
+
+    String::from_iter(["correct", "efficient", "proven"].map(star))
 }
 
 /// Makes an exercise the current one, so that `list` shows it.
