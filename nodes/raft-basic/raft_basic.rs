@@ -16,8 +16,8 @@
 //! # Limitations
 //!
 //! Only the leader serves clients, and reads go through the log. There is no log compaction, and
-//! membership is fixed. See `crates/simulator/algorithms/src/raft.rs` for an implementation with the features
-//! needed in production.
+//! membership is fixed. See `crates/simulator/algorithms/src/raft.rs` for an implementation
+//! with the features needed in production.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

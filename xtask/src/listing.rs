@@ -2,12 +2,12 @@
 //!
 //! PROBLEM     A copied listing is only correct on the day when it is copied.
 //! IDEA        A comment on the line above the fence names the source of the listing.
-//!             `<!-- crates/base/core/src/node.rs -->` is a whole file without the module documentation
-//!             at its top. `<!-- crates/base/core/src/node.rs trait Node -->` is one item of the file,
-//!             with its documentation and attributes. The document is plain Markdown, and can be
-//!             read without a tool. `cargo xtask tidy` compares the listings with the code, and
-//!             `cargo xtask guide` updates them.
-//!             Single SQL and Redis commands come from guide/recordings: see listing/played.rs.
+//!             `<!-- crates/base/core/src/node.rs -->` is a whole file without the module
+//!             documentation at its top. `<!-- crates/base/core/src/node.rs trait Node -->` is one
+//!             item of the file, with its documentation and attributes. The document is plain
+//!             Markdown, and can be read without a tool. `cargo xtask tidy` compares the listings
+//!             with the code, and `cargo xtask guide` updates them. Single SQL and Redis commands
+//!             come from guide/recordings: see listing/played.rs.
 //! CAVEATS     An item is found by its words at the start of a line. It ends with the line that
 //!             closes it at the same depth, which is reliable because of rustfmt. The sources
 //!             contain no markers: more lines would change the line numbers in all stories.

@@ -244,7 +244,7 @@ fn no_process_outlives_a_kill() {
             }
         })
     };
-    let words = "test -w broadcast --nodes 3 --simulate --clusters 100000";
+    let words = "test -w broadcast --nodes 3 --simulate --runs 100000";
     let mut running = command(&folder("kill"), words, &mark).stdout(Stdio::null()).spawn().unwrap();
     assert!(soon(&|| count() >= 3));
     running.kill().unwrap();

@@ -48,13 +48,14 @@
 //!
 //! [`exercise()`], [`encoded`] and `store` are for the course.
 
+#[cfg(feature = "own")]
+pub mod own;
+
 mod test;
 
 mod course;
 
 pub mod load;
-#[cfg(feature = "own")]
-pub mod own;
 pub mod settings;
 pub mod task;
 

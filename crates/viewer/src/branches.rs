@@ -8,7 +8,7 @@
 //! RULES       These runs are in `.splitbrain/branches`, until the user keeps one. A request names
 //!             an event and a change, and never a program of this machine or a file. The run is
 //!             simulated by a process of its own, which is ended if it takes too long.
-//! READ NEXT   ../../../sim/src/choice.rs
+//! READ NEXT   crates/simulator/sim/src/choice.rs
 
 use std::fs;
 use std::path::Path;

@@ -39,8 +39,8 @@ impl View {
     }
 }
 
-/// Opens the page of a run. Returns its address, and whether there is a browser.
-pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
+/// Opens the page of a run, and returns its address.
+pub type OpenPage = Box<dyn Fn(&Path) -> String>;
 
 const PORT: u16 = 4100;
 const HTML: &str = "text/html; charset=utf-8";
@@ -70,9 +70,7 @@ fn announce(site: Site, first: &str, port: u16, lab: Lab) -> Result<u8> {
         "Guide, manual and this directory's runs: {page}\nPress Ctrl-C to stop.\n"
     ))?;
 
-    // A text browser runs in the foreground, and waits for the server.
-    #[expect(clippy::disallowed_methods, reason = "the thread only starts the browser")]
-    std::thread::spawn(move || webbrowser::open(&page));
+    open_in_browser(page);
 
     serve(&listener, &Site { lab, ..site })?;
     Ok(0)
@@ -89,7 +87,7 @@ pub fn show_piece(id: &str, lab: Lab) -> Result<u8> {
 }
 
 /// Serves all runs of the folder that contains this run, while the program does something else. The
-/// result opens the page of a run, and returns its address and whether there is a browser.
+/// result opens the page of a run, and returns its address.
 pub fn beside(run: &Path, lab: Lab) -> Result<OpenPage> {
     let (site, _) = chosen(Some(&run.display().to_string()))?;
     let (listener, address) = listen(PORT, "runs/")?;
@@ -98,9 +96,15 @@ pub fn beside(run: &Path, lab: Lab) -> Result<OpenPage> {
     Ok(Box::new(move |run| {
         let name = run.file_name().unwrap_or_default().to_string_lossy();
         let page = format!("{address}{name}");
-        let is_open = webbrowser::open(&page).is_ok();
-        (page, is_open)
+        open_in_browser(page.clone());
+        page
     }))
+}
+
+/// Returns at once, because a text browser runs in the foreground and waits for the server.
+fn open_in_browser(page: String) {
+    #[expect(clippy::disallowed_methods, reason = "the thread only starts the browser")]
+    std::thread::spawn(move || webbrowser::open(&page));
 }
 
 fn serve(listener: &TcpListener, site: &Site) -> io::Result<()> {

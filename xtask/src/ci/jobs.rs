@@ -50,7 +50,9 @@ const QUEUED: [(&str, Steps, &str); 31] = [
     (
         "searches",
         steps::searches,
-        "crates/checking/histories/ crates/base/core/ crates/simulator/explore/ crates/checking/checkers/ crates/simulator/search/ crates/simulator/sim/ \
+        "crates/checking/histories/ crates/base/core/ crates/simulator/explore/ \
+         crates/checking/checkers/ crates/simulator/report/ crates/simulator/search/ \
+         crates/simulator/sim/ \
          crates/splitbrain/ demos/histories/ docs/reference/traits.md",
     ),
     (
@@ -145,7 +147,7 @@ const QUEUED: [(&str, Steps, &str); 31] = [
     ),
     ("rust-lines", steps::rust_lines, "crates/services/machine/src/supervisor/tracee/native"),
     ("suggestions", steps::suggestions, "demos/shop/express/ crates/services/stack/src/suggest"),
-    ("timelines", steps::timelines, "crates/simulator/search/ tools/trials/"),
+    ("timelines", steps::timelines, "crates/simulator/report/ crates/base/term/ tools/trials/"),
     ("openraft", steps::openraft, "demos/libraries/ xtask/src/libraries"),
 ];
 

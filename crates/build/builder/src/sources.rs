@@ -1,7 +1,7 @@
 //! The source files of one node.
 //!
-//! IDEA        The modules of `crates/simulator/algorithms/src` and of the folders in `nodes/` name one
-//!             another by the library's full name. A program that gives itself this name can
+//! IDEA        The modules of `crates/simulator/algorithms/src` and of the folders in `nodes/` name
+//!             one another by the library's full name. A program that gives itself this name can
 //!             contain just the modules that its node needs, without a change to their text.
 
 use std::collections::BTreeMap;

@@ -9,7 +9,7 @@ const DEMOS: &str = "./../../../../demos";
 
 fn redis(options: &str) -> Told {
     let program = format!("{DEMOS}/servers/redis.sh -- {{id}} {{port}} {{data}} {{peer-port:n1}}");
-    let line = format!("chaos {options} --protocol redis --cluster 1 --bin {program}");
+    let line = format!("chaos {options} --protocol redis --nodes 1 --bin {program}");
     require("redis-server");
     splitbrain(&line)
 }
@@ -60,7 +60,7 @@ fn a_redis_that_syncs_survives_kills_and_restarts() {
 fn a_redis_without_its_append_only_file_has_lost_writes() {
     require("redis-server");
     let told = splitbrain(
-        "chaos -w txn-list-append --protocol redis --cluster 1 --time-limit 2 \
+        "chaos -w txn-list-append --protocol redis --nodes 1 --time-limit 2 \
          --inject 'at=1 for=0.1 kill n1' --bin redis-server -- --port {port} --dir {data} \
          --bind 127.0.0.1",
     );
@@ -110,7 +110,7 @@ fn serializable_reads_of_etcd_are_stale() {
 fn orders_are_repeated_and_move_the_clients() {
     let orders = r#"--order 'at=0.3 adds=n2 {"type":"join","key":"n2"}'
                     --order 'removes=n1 {"type":"leave","key":"n1"}'"#;
-    let options = format!("--cluster 1 --spare 1 --time-limit 1 --faults none {orders}");
+    let options = format!("--nodes 1 --spare 1 --time-limit 1 --faults none {orders}");
     let told = members(&options, "none");
     told.check(0, &["orders 2 of 2 succeeded"]);
     assert!(told.json["orders"][0]["attempts"].as_u64() > Some(1));
@@ -120,7 +120,7 @@ fn orders_are_repeated_and_move_the_clients() {
 
 #[test]
 fn an_order_or_a_last_read_that_never_succeeds_is_an_error() {
-    let options = "--cluster 1 --time-limit 1 --faults none --recovery 5";
+    let options = "--nodes 1 --time-limit 1 --faults none --recovery 5";
     let order = format!(r#"{options} --order {{"type":"never","key":1}}"#);
     let told = members(&order, "none");
     told.check(1, &["LIVE-NO-PROGRESS", "did not succeed", "not now"]);
@@ -129,7 +129,7 @@ fn an_order_or_a_last_read_that_never_succeeds_is_an_error() {
 
 #[test]
 fn a_rolling_restart_allows_no_refusals() {
-    let told = members("--cluster 1 --rolling-restart 3", "never-writes");
+    let told = members("--nodes 1 --rolling-restart 3", "never-writes");
     told.check_finding("AVAILABILITY-LOW");
 }
 

@@ -58,11 +58,11 @@ fn signals_reach_the_child_of_a_wrapper() {
 
 #[test]
 fn signals_miss_a_server_that_has_detached_itself() {
-    let told = store("--cluster 1 --faults kill --time-limit 2", "escapes");
+    let told = store("--nodes 1 --faults kill --time-limit 2", "escapes");
     told.check(2, &["no kill took effect: the server's port stayed open"]);
-    let told = store("--cluster 1 --rolling-restart 1", "escapes");
+    let told = store("--nodes 1 --rolling-restart 1", "escapes");
     told.check(2, &["no restart took effect: the server's port"]);
-    let told = store("--cluster 1 --faults pause --time-limit 8", "escapes");
+    let told = store("--nodes 1 --faults pause --time-limit 8", "escapes");
     told.check(2, &["no pause took effect: the program kept responding"]);
 }
 
@@ -101,7 +101,7 @@ fn nothing_that_cannot_take_effect_gives_a_plain_pass() {
 
 #[test]
 fn the_first_traceback_of_a_server_is_shown() {
-    let told = store("--cluster 1 --faults none --time-limit 1", "raises");
+    let told = store("--nodes 1 --faults none --time-limit 1", "raises");
     assert!(told.screen.contains("KeyError"), "{}", told.screen);
 }
 

@@ -141,8 +141,7 @@ fn only_partitions_may_miss_a_program_without_messages() {
 
 #[test]
 fn in_lockstep_a_partition_needs_messages_too() {
-    let faults =
-        "--lockstep --nemesis partition,kill --nemesis-interval 1 --time-limit 5 --worlds 3";
+    let faults = "--lockstep --nemesis partition,kill --nemesis-interval 1 --time-limit 5 --runs 3";
     let test = |workload: &str, program: &str| demo(&format!("{faults} -w {workload}"), program);
     test("echo", "echo.py").check(0, &[NEEDS_NONE]);
     test("lin-kv", "lin_kv.py").check(0, &[ONLY_SERVICES]);
@@ -155,14 +154,14 @@ fn in_lockstep_a_partition_needs_messages_too() {
 
 #[test]
 fn in_lockstep_a_traceback_is_shown_too() {
-    let line = "test --lockstep -w echo --time-limit 2 --worlds 2 --bin python3 ./noisy_echo.py";
+    let line = "test --lockstep -w echo --time-limit 2 --runs 2 --bin python3 ./noisy_echo.py";
     let told = splitbrain(line);
     told.check(0, &["wrote a traceback", "KeyError: 'sender'", "at noisy_echo.py, line"]);
 }
 
 #[test]
 fn nothing_that_cannot_take_effect_gives_a_plain_pass() {
-    for engine in ["", "--lockstep --worlds 3"] {
+    for engine in ["", "--lockstep --runs 3"] {
         for (options, gap) in [
             ("--nemesis partition", "partition"),
             ("--nemesis kill --nemesis-interval 9999", "kill"),

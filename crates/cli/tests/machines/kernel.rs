@@ -83,7 +83,7 @@ fn syscall_log_shows_calls_but_no_payloads_and_does_not_change_the_run() {
     let script = "echo hunter2 >/tmp/note; cat /missing; sleep 0.01; date +at:%N >&2; exit 7";
     let exit_time = |log_directory: &str| {
         let mut test = Command::new(SPLITBRAIN);
-        test.args("test -w echo --simulate --clusters 1 --bin /bin/sh -- -c".split(' '));
+        test.args("test -w echo --simulate --runs 1 --bin /bin/sh -- -c".split(' '));
         test.arg(script).current_dir(&here).env("SPLITBRAIN_SYSCALL_LOG", log_directory);
         let text = told(&mut test).1;
         let mut times = text.split("at:").filter_map(|rest| rest.get(..9)?.parse::<u32>().ok());

@@ -120,7 +120,10 @@ fn denials_are_named_and_retry_loops_are_paced() {
     let (_, output, effects) = probe("denied");
     assert_eq!(output, "True\n".repeat(4));
     for expected in ["family 10", "chroot (EPERM)", "127.0.0.1:81", "10.0.0.9:81", "db.invalid"] {
-        let is_named = |effect: &MachineEvent| matches!(effect, MachineEvent::Denied(what) if what.contains(expected));
+        let is_named = |effect: &MachineEvent| match effect {
+            MachineEvent::Denied(what) => what.contains(expected),
+            _ => false,
+        };
         assert!(effects.iter().any(is_named), "{expected}");
     }
 }

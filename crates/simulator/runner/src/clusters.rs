@@ -245,7 +245,7 @@ impl Clusters {
         }
         let standard = Plan::standard(self.threads.unwrap_or_else(cores));
         let mixed = if self.asks_for_settings() { Variety::Temper } else { Variety::Mixed };
-        let mut config = config.with_events_scaled_from(&usual);
+        let mut config = config.with_events_scaled_from(usual);
         if self.has_sizes && self.nodes.is_none() {
             config.nodes = Config::ANY_SIZE;
         }

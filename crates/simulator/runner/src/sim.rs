@@ -143,14 +143,22 @@ impl Sim {
             && report.worlds >= COMPARED_FROM
             && !self.json
         {
-            use std::os::unix::process::CommandExt as _;
-            let is_shared = |name: &str| crate::compare::USAGE.options().any(|it| it.name == name);
-            let mut compare = std::process::Command::new(splitbrain);
-            splitbrain_term::write_out("\n")?;
-            let words = self.given.words(is_shared);
-            return Err(compare.args(["compare", own.name()]).args(words).exec().into());
+            return self.compare(splitbrain, own.name());
         }
         Ok(report.validity().exit_status())
+    }
+
+    /// Replaces this process with `splitbrain compare`, and passes on the options that it shares.
+    #[cfg(unix)]
+    fn compare(&self, splitbrain: &str, node: &str) -> Result<u8> {
+        use std::os::unix::process::CommandExt as _;
+
+        let is_shared = |name: &str| crate::compare::USAGE.options().any(|it| it.name == name);
+        let words = self.given.words(is_shared);
+        splitbrain_term::write_out("\n")?;
+
+        let mut compare = std::process::Command::new(splitbrain);
+        Err(compare.args(["compare", node]).args(words).exec().into())
     }
 
     /// Each parameter of `--set` that the node does not declare, if the first cluster

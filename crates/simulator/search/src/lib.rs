@@ -11,8 +11,10 @@ mod coverage;
 mod judging;
 mod sweep;
 
-pub mod runs;
 mod session_error;
+
+pub mod runs;
+
 mod terminal;
 
 pub mod grade;

@@ -91,7 +91,7 @@ pub(crate) fn repeat(subject: &dyn Subject, plan: &Plan) -> io::Result<Repeated>
         let mut result = MARK.as_bytes().to_vec();
         match seed.parse() {
             Ok(seed) => {
-                trace(once(seed, Detail::Full)?).write(serde_json::Value::Null, &mut result)?
+                trace(once(seed, Detail::Full)?).write(serde_json::Value::Null, &mut result)?;
             }
             // In the same order, a static that counts would have the same values in both processes.
             Err(_) => result.extend(digests(&mut plan.seeds.clone().rev())?.join("\n").bytes()),

@@ -291,7 +291,7 @@ interface Scenery {
   draw: (time: number, attention?: Attention) => Frame;
 }
 
-/** See crates/simulator/search/src/chart.rs. Times are milliseconds, and values are thousandths. */
+/** See crates/simulator/report/src/chart.rs. Times are milliseconds, and values are thousandths. */
 interface LoadChart {
   step: number;
   panels: {

@@ -158,7 +158,7 @@ mod tests {
         fn perform(&mut self, action: Action<'_, Alarm>) -> Result<(), ()> {
             match action {
                 Action::Sync(disk, writes) => {
-                    self.push(format!("sync {writes}/{}", disk.unsynced()))
+                    self.push(format!("sync {writes}/{}", disk.unsynced()));
                 }
                 Action::Send(_, message) => self.push(format!("send {message}")),
                 _ => return Err(()),

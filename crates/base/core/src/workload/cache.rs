@@ -3,7 +3,8 @@
 //! From values alone, a checker cannot tell which of two concurrent writes came last, or how long a
 //! cache has held a value that happens to still be correct. Every response therefore contains a
 //! [`Row`], which only the provided [`Database`] can create. A row records its version and when it
-//! was read. That metadata is for the checker in `splitbrain-checkers`, not for the nodes under test.
+//! was read. That metadata is for the checker in `splitbrain-checkers`, not for the nodes under
+//! test.
 
 mod database;
 

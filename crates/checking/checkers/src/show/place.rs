@@ -58,7 +58,8 @@ pub fn wide(count: usize) -> i64 {
 }
 
 /// Escapes a text for XML, between tags or in an attribute. Characters that XML does not allow were
-/// already replaced, because every text first passes through [`shown`](splitbrain_term::text::shown).
+/// already replaced, because every text first passes through
+/// [`shown`](splitbrain_term::text::shown).
 pub fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for char in text.chars() {

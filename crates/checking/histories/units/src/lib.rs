@@ -1,4 +1,4 @@
-//! The unit tests of `splitbrain-checkers` and `splitbrain-histories`, and bugs that they must notice.
+//! The unit tests of `checkers` and `histories`, and bugs that they must notice.
 //!
 //! The build script copies the sources of both packages, and plants the bugs of `planted/` in the
 //! copy.

@@ -204,8 +204,7 @@ impl RequestList {
                 *bytes = read(path)?.into();
             }
             if let Some(Body::Template(path)) = content.body.clone() {
-                let text = decode(content.files[&path].to_vec())
-                    .map_err(|why| anyhow!("{path}: {why}"))?;
+                let text = decode(&content.files[&path]).map_err(|why| anyhow!("{path}: {why}"))?;
                 let body = Body::from_template(&path, &text);
                 content.body = Some(body.with_context(|| format!("{path} is not valid JSON"))?);
                 for name in content.placeholders() {

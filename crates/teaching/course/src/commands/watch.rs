@@ -74,8 +74,8 @@ const PACE: Duration = Duration::from_millis(100);
 /// Clears the screen and the lines that have scrolled out of it.
 const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
 
-/// Opens the page of a run. Returns its address, and whether there is a browser.
-pub type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
+/// Opens the page of a run, and returns its address.
+pub type OpenPage = Box<dyn Fn(&Path) -> String>;
 
 /// Watches the current exercise until the learner quits. `serve_pages` serves the pages about all
 /// runs in the folder of one run.
@@ -661,9 +661,7 @@ impl Watch {
                     Some(open) => open,
                     none => none.insert((self.serve_pages)(&run)?),
                 };
-                let (page, is_open) = open(&run);
-                let done = if is_open { " is open in your browser" } else { "" };
-                ("view", format!("The report for this run{done}: {page}\n"))
+                ("view", format!("The report for this run: {}\n", open(&run)))
             }
             'w' => ("what if", self.what_if(&kept()?)?),
             '?' => ("keys", terminal_pages::keys(page_columns())),

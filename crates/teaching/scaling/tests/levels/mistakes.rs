@@ -94,7 +94,7 @@ fn check_mistakes(half: usize) {
 
 fn check_link(lesson: &Value) {
     let page = lesson["page"].as_str().unwrap();
-    let path = format!("{}/../../tour/{page}.html", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../../../tour/{page}.html", env!("CARGO_MANIFEST_DIR"));
     let html = std::fs::read_to_string(path).unwrap();
     let section = &lesson["section"];
     assert!(section == "" || html.contains(&format!("id={section}")), "{lesson}");

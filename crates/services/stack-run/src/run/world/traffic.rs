@@ -65,7 +65,10 @@ impl World<'_> {
             }
             _ => {}
         }
-        let is_request = |it: &_| matches!(it, ProtocolEvent::Request(it) if it.class != CallClass::Housekeeping);
+        let is_request = |event: &ProtocolEvent| match event {
+            ProtocolEvent::Request(request) => request.class != CallClass::Housekeeping,
+            _ => false,
+        };
         let is_client_request =
             self.system.role(host) == Role::Client && events.iter().any(is_request);
         Some(Outgoing { from, host, packet, is_client_request, events })

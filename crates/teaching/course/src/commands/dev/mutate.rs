@@ -1,9 +1,9 @@
 //! `splitbrain dev mutate`: checks that an exercise notices a mistake in any line of its solution.
 //!
 //! PROBLEM     If a line can be wrong and no test notices it, a learner gets a medal for a mistake.
-//! IDEA        A slip is one small mistake in the solution (mutations.rs). Each possible slip is graded
-//!             like a learner's program, and must cost a medal. All slips are compiled into one
-//!             program, in one build.
+//! IDEA        A slip is one small mistake in the solution (mutations.rs). Each possible slip is
+//!             graded like a learner's program, and must cost a medal. All slips are compiled into
+//!             one program, in one build.
 //! RULES       1. If a slip is not noticed, `course/<name>/unnoticed.toml` must list it, with the
 //!                reason.
 //!             2. If a listed slip is noticed, this is an error, too.

@@ -4,7 +4,8 @@
 //! IDEA        No trial measures a speed, and each wait is long. What a slow machine can cause,
 //!             such as refused requests, counts only if it happens three times in a row.
 //! RULES       A wrong answer counts at once. A trial without a verdict wins nothing.
-//! READ NEXT   real_servers/cluster.rs → client.rs → protocol.rs → faults.rs → backpressure.rs → chaos.rs
+//! READ NEXT   real_servers/cluster.rs → client.rs → protocol.rs → faults.rs → backpressure.rs →
+//!             chaos.rs
 
 mod backpressure;
 mod chaos;

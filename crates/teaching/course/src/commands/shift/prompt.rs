@@ -29,7 +29,7 @@ use super::workspace::Workspace;
 use crate::shop::Language;
 
 /// Opens a run's page, and returns its address and whether there is a browser.
-type OpenPage = Box<dyn Fn(&Path) -> (String, bool)>;
+type OpenPage = Box<dyn Fn(&Path) -> String>;
 pub(super) type ServePages = fn(&Path) -> Result<OpenPage>;
 
 struct Prompt<'a> {
@@ -277,7 +277,7 @@ impl Prompt<'_> {
             let open = (self.serve_pages)(&run)?;
             &*self.browser.insert((run, open))
         };
-        print(&format!("The dashboard updates after each command:\n  {}\n", open(run).0))
+        print(&format!("The dashboard updates after each command:\n  {}\n", open(run)))
     }
 
     fn confirm_end(&mut self) -> Result<Answer<Diagnosis>> {
