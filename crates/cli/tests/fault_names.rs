@@ -144,9 +144,13 @@ fn the_keys_of_system_toml_take_their_faults() {
     let line = "sim system.toml --inject at=1 for=1 crash nobody";
 
     for (word, cell) in column("`sim system.toml`") {
-        let expected = if cell.is_empty() { "is not supported by" } else { "unknown machine" };
-
         for key in ["machines.app.survives", "test.extra-faults"] {
+            // A supported fault gets as far as the next error.
+            let expected = match (&*word, key) {
+                _ if cell.is_empty() => "is not supported by",
+                ("deploy" | "failover" | "region-outage", "test.extra-faults") => continue,
+                _ => "unknown machine",
+            };
             let file = format!(
                 "machines.app.run = 'true {{data}}'\nclients.user = 'true {{app}}'\n{key} = ['{word}']"
             );

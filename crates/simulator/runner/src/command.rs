@@ -148,7 +148,7 @@ mod tests {
     fn a_command_may_follow_options_or_be_missing() {
         assert!(matches!(parse(""), Ok(Command::Sim(_))));
         assert!(matches!(parse("--seed 3 --json"), Ok(Command::Sim(_))));
-        let replay = parse("--calm --events 5 replay 7 --json");
+        let replay = parse("--events 5 replay 7 --json");
         assert!(matches!(replay, Ok(Command::Replay(Replay { events: 5, json: true, .. }))));
         let error = parse("explor").unwrap_err().to_string();
         assert_eq!(error, "unknown command \"explor\"; did you mean \"explore\"?");

@@ -143,7 +143,7 @@ impl Sim {
             && report.worlds >= COMPARED_FROM
             && !self.json
         {
-            return self.compare(splitbrain, own.name());
+            return self.compare(&splitbrain, own.name());
         }
         Ok(report.validity().exit_status())
     }

@@ -286,7 +286,7 @@ mod tests {
                 "the slider for rate does not include its default value, 100",
             ),
             ("slider: rate", "line 5: expected a slider such as"),
-            ("incidents: melt backend at 0ms for 5ms", "unknown variant `melt`"),
+            ("incidents: melt backend at 0ms for 5ms", "unknown fault \"melt\""),
             ("change: {\"machine\": {}}", "line 5: unknown field `machine`"),
             ("limits: recovery", "no limit \"recovery\""),
             ("set: backend 16", "at most 16 nodes"),
