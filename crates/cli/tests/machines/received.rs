@@ -118,7 +118,7 @@ fn grading_without_a_sandbox_needs_consent() {
     let here = folder("received-grade");
     check(&here, "init lab", 0, &[]);
     let cargo = format!(
-        "#!/bin/sh\ncase \"$*\" in *confine*) exit 1;; esac\nexec {} \"$@\"",
+        "#!/bin/sh\ncase \"$*\" in *splitbrain-sandbox*) exit 1;; esac\nexec {} \"$@\"",
         env!("CARGO")
     );
     write(&here, "cargo", &cargo);
