@@ -146,7 +146,7 @@ fn the_keys_of_system_toml_take_their_faults() {
     for (word, cell) in column("`sim system.toml`") {
         for key in ["machines.app.survives", "test.extra-faults"] {
             // A supported fault gets as far as the next error.
-            let expected = match (&*word, key) {
+            let expected = match (word, key) {
                 _ if cell.is_empty() => "is not supported by",
                 ("deploy" | "failover" | "region-outage", "test.extra-faults") => continue,
                 _ => "unknown machine",
