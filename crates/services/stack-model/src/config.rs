@@ -17,6 +17,7 @@ pub mod dotenv;
 mod dumps;
 mod fields;
 mod followed_by;
+mod granted_files;
 mod installed;
 mod login;
 mod machines;
@@ -41,6 +42,7 @@ mod template;
 mod tests;
 mod topology;
 pub mod tree;
+mod unsimulated;
 mod vacuous;
 
 pub use builtin::{

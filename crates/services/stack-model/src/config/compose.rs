@@ -14,7 +14,7 @@ use super::container::{Container, Definition};
 use super::fields::{Entry, Fields, Parsed};
 use super::secrets::Declared;
 use super::template::{OWN, is_in_names};
-use super::{mounts, server_images};
+use super::{granted_files, mounts, server_images, unsimulated};
 use crate::text::secrets::{is_secret_name, passwords};
 
 /// The keys that choose an image.
@@ -85,10 +85,11 @@ impl Images {
             let fields = machines.read(&name, Entry::program)?.unwrap_or_default();
             let source = self.source(&name, &fields)?;
             let source = source.map_or_else(|| self.with_bases(key, &project, original), Ok)?;
-            let mounts = mounts::of_service(self.directory(), &project, original, gaps);
+            let mut mounts = mounts::of_service(self.directory(), &project, original, gaps);
+            mounts.extend(granted_files::of_service(&project, original, gaps));
             let definition =
                 Definition { name: name.clone(), service: project.effective(original), mounts };
-            gaps.extend(mounts::ignored_settings(&name, service));
+            gaps.extend(unsimulated::ignored_settings(&name, service));
             services.push(ComposeService {
                 container: self.container(key, &source, &definition.into())?,
                 is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),

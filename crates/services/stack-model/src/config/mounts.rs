@@ -1,36 +1,19 @@
-//! Translates a Compose service's volumes, secrets and configs, and names what is left out.
+//! Translates a Compose service's volumes, and names what is left out.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use splitbrain_images::compose::{FileDefinition, FileReference, Project, Service, Volume};
+use splitbrain_images::compose::{Project, Volume};
 use splitbrain_machine::container::{Initial, Mount, Source};
 use splitbrain_term::text::listed;
 
 use super::container::{NAMED, PROJECT, volume_name};
 use super::model::{Role, System};
 
-pub(super) const SECRETS: &str = "/run/secrets";
 /// Every machine has its own version of these.
 const SIMULATED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resolv.conf"];
 /// These describe the user's computer, and the machine would no longer be the same everywhere.
 const HOST_SETTINGS: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
-/// The keys that change what a container can do, and have no effect here.
-const IGNORED_KEYS: [&str; 13] = [
-    "cpus",
-    "devices",
-    "extra_hosts",
-    "gpus",
-    "ipc",
-    "mem_limit",
-    "pid",
-    "post_start",
-    "pre_stop",
-    "privileged",
-    "read_only",
-    "sysctls",
-    "ulimits",
-];
 
 /// Adds a line to `gaps` for each mount that cannot be simulated.
 pub(super) fn of_service(
@@ -54,32 +37,8 @@ pub(super) fn of_service(
         let target = spec.split_once(':').map_or(spec.as_str(), |(target, _)| target);
         Mount { target: target.into(), source: Source::Temporary, is_read_only: false }
     }));
-    let secrets = service.secrets.iter().map(|secret| (secret, &project.secrets, SECRETS));
-    let configs = service.configs.iter().map(|config| (config, &project.configs, "/"));
-    for (reference, definitions, directory) in secrets.chain(configs) {
-        match file(reference, definitions, directory.as_ref()) {
-            Some(file) => mounts.push(file),
-            None => {
-                gaps.push(format!("{name} with {}: its value is not available", reference.source));
-            }
-        }
-    }
     mounts.retain(|mount| !SIMULATED.iter().any(|path| mount.target.starts_with(path)));
     mounts
-}
-
-/// Names the settings of a service that have no effect.
-pub(super) fn ignored_settings(name: &str, service: &Service) -> Option<String> {
-    let mut keys = IGNORED_KEYS.to_vec();
-    keys.retain(|key| service.other_keys.contains_key(*key));
-    keys.extend(service.deploy.resources.contains_key("limits").then_some("deploy.resources"));
-    let mode = service.network_mode.as_deref();
-    keys.extend(
-        mode.is_some_and(|mode| !["bridge", "host"].contains(&mode)).then_some("network_mode"),
-    );
-    let keys = Vec::from_iter(keys.iter().map(|key| format!("`{key}`")));
-    (!keys.is_empty())
-        .then(|| format!("{name} with {}, which the simulation ignores", listed(&keys)))
 }
 
 /// Names each volume and directory that one program can change, and another one mounts.
@@ -160,19 +119,4 @@ fn bound(root: &Path, path: &Path) -> Option<Source> {
             Some(Source::Volume { name, initial: Initial::Empty })
         }
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "Compose takes such a secret from the environment")]
-fn file(
-    reference: &FileReference,
-    definitions: &BTreeMap<String, FileDefinition>,
-    directory: &Path,
-) -> Option<Mount> {
-    let target: PathBuf = directory.join(reference.target.as_ref().unwrap_or(&reference.source));
-    let FileDefinition { file, content, environment } = definitions.get(&reference.source)?;
-    let text = content.clone().or_else(|| std::env::var(environment.as_ref()?).ok());
-    let source = text
-        .map(Source::Text)
-        .or_else(|| bound(directory, file.as_ref().filter(|it| it.exists())?))?;
-    Some(Mount { target, source, is_read_only: true })
 }

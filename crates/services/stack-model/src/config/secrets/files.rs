@@ -9,7 +9,7 @@ use super::naming::{
     is_env_file, is_secret_directory, is_secret_file, is_settings_file, is_variable, names_secret,
 };
 use crate::config::container::{Container, PROJECT};
-use crate::config::mounts::SECRETS;
+use crate::config::granted_files::SECRETS;
 use crate::config::tree::{entries, files_under};
 
 /// Where a program's paths lead.
