@@ -35,7 +35,7 @@ const TESTS: [&str; 5] = ["tests/", "recipes/", "examples/", "benches/", "units/
 
 /// The files that the package `sources` may contain. It includes the whole workspace, and selects
 /// from it.
-const SOURCES: [&str; 11] = [
+const SOURCES: [&str; 12] = [
     "Cargo.toml",
     "Cargo.lock",
     "crates/",
@@ -46,6 +46,7 @@ const SOURCES: [&str; 11] = [
     "guide/src/",
     "nodes/",
     "demos/scenarios/",
+    "tools/image/",
     "tour/",
 ];
 

@@ -45,8 +45,15 @@ const OTHERS: [&str; 14] = [
     "viewer",
 ];
 /// The folders outside these packages from which they include files.
-const TEXTS: [&str; 6] =
-    ["course", "demos/clusters", "demos/scenarios", "demos/shop", "guide/src", "nodes"];
+const TEXTS: [&str; 7] = [
+    "course",
+    "demos/clusters",
+    "demos/scenarios",
+    "demos/shop",
+    "guide/src",
+    "nodes",
+    "tools/image",
+];
 /// The manual. Nothing is compiled from it, so it is in no hash: a new sentence must not cost a
 /// user a cache, or change a lab folder.
 const MANUAL: &str = "docs";

@@ -48,6 +48,8 @@ mod check;
 mod credentials;
 mod histories;
 mod lab;
+#[cfg(feature = "whole")]
+mod own_container;
 mod page;
 #[cfg(feature = "whole")]
 mod processes;
@@ -88,7 +90,11 @@ pub fn main() -> ExitCode {
         return status;
     }
     #[cfg(feature = "whole")]
-    splitbrain_machine::SavedBy::set_fingerprint(splitbrain_sources::fingerprint());
+    if let Some(result) = own_container::serve_if_asked() {
+        return exit(result);
+    }
+    #[cfg(feature = "whole")]
+    splitbrain_machine::SavedBy::set_fingerprint(own_container::join_host());
 
     let arguments = Vec::from_iter(std::env::args_os().skip(1));
     let words = subjects::lossy(&arguments);
@@ -132,6 +138,8 @@ fn parse_and_run(arguments: &[OsString]) -> ExitCode {
     };
     let result = run(cli);
     splitbrain_runner::ignore_in_git(Path::new(".splitbrain"));
+    #[cfg(feature = "whole")]
+    own_container::report_exit(*result.as_ref().unwrap_or(&COULD_NOT_RUN));
     exit(result)
 }
 

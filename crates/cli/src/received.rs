@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::Result;
 use splitbrain_course::commands::{Code, Consent};
+use splitbrain_images::host::Host;
 use splitbrain_sim::Recipe;
 
 /// Records a program that the user is testing, so that its runs replay without a question.
@@ -42,6 +43,11 @@ pub(crate) fn is_own_system(file: &Path) -> bool {
 }
 
 pub(crate) fn ask_about_system(file: &Path, consent: Consent) -> Result<()> {
+    // The user has already agreed outside splitbrain's own container.
+    if Host::find().is_some() {
+        return Ok(());
+    }
+
     let risk = "this run starts the programs of a file that you have not tested\n  \
                 Its image builds and interpreters also run outside the simulator, where\n  \
                 they can access your files and the network:";

@@ -29,6 +29,7 @@ In a clone, `cargo splitbrain COMMAND` runs the program without installing it. `
 |---|---|
 | `BROWSER` | the command that opens the viewer |
 | `NO_COLOR` | no colors |
+| `SPLITBRAIN_CONTAINER` | `always` or `never` test a `system.toml` in [splitbrain's container](../start/install.md#macos-and-windows) |
 | `TERM=dumb` | no colors, no progress line |
 
 | time option | limits | commands |

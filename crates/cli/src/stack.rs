@@ -1,5 +1,6 @@
 //! The `init`, `sim`, `chaos`, `replay` and `campaign` commands for a `system.toml`.
 
+use std::ffi::OsString;
 use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
@@ -20,6 +21,7 @@ use crate::nodes::QUEUE;
 use crate::options::init::NewClient;
 use crate::options::replay::SystemReplay;
 use crate::options::stack::{Campaign, Common, Stack, is_compose_file};
+use crate::own_container::{Job, OwnContainer};
 use crate::{compiled, received};
 
 /// The most seeds that `sim` uses without an option.
@@ -36,7 +38,7 @@ pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
         (_, Some(path)) => ClientSource::OpenApi(path),
         _ if record => ClientSource::Record { port },
         _ if secret.is_empty() => return draft(file, &programs),
-        _ => return splitbrain_stack_init::move_secrets(file, client.as_deref(), &secret),
+        _ => return move_secrets(file, client.as_deref(), &secret),
     };
     let options = ClientOptions { source, client, machine, is_real: real_time, secrets: secret };
     add_client(file, &programs, options)
@@ -62,15 +64,56 @@ fn test_compose(mut options: Options) -> Result<u8> {
         "{file} does not use {name}; run 'splitbrain sim {file}', or set `compose` in it"
     );
     Code::system(&options.file).remember();
-    splitbrain_stack::test(&options, Interrupt::on_signals()?.flag())
+    test_system(&options, None)
 }
 
 fn draft(file: &Path, programs: &Programs) -> Result<u8> {
     splitbrain_stack_init::init(file, programs, |options| add_client(file, programs, options))
 }
 
-fn add_client(file: &Path, programs: &Programs, options: ClientOptions) -> Result<u8> {
-    splitbrain_stack_init::init_client(file, programs, options, Interrupt::on_signals()?.flag())
+fn add_client(file: &Path, programs: &Programs, mut options: ClientOptions) -> Result<u8> {
+    splitbrain_stack_init::draft_for_client(file, programs, &mut options)?;
+
+    if !options.is_real
+        && let Some(container) = OwnContainer::if_needed(file)?
+    {
+        let input = match &options.source {
+            ClientSource::Record { .. } => None,
+            ClientSource::Har { file, .. } => Some(file.clone()),
+            ClientSource::OpenApi(path) => Some(path.into()),
+        };
+        let arguments = init_arguments(file, &options);
+        return container.run(&Job { arguments, input, ..Job::default() });
+    }
+
+    splitbrain_stack_init::add_client(file, &options, Interrupt::on_signals()?.flag())
+}
+
+/// The command that adds a client to an existing file. The user's own may also have drafted it.
+fn init_arguments(file: &Path, options: &ClientOptions) -> Vec<OsString> {
+    let mut words = match &options.source {
+        ClientSource::Record { port: None } => vec!["--record".into()],
+        ClientSource::Record { port: Some(port) } => {
+            vec!["--record".into(), format!("--port={port}")]
+        }
+        ClientSource::Har { file, origin } => {
+            let origin = origin.iter().map(|origin| format!("--origin={origin}"));
+            origin.chain([format!("--har={}", file.display())]).collect()
+        }
+        ClientSource::OpenApi(path) => vec![format!("--openapi={path}")],
+    };
+    words.extend(options.client.iter().map(|name| format!("--client={name}")));
+    words.extend(options.machine.iter().map(|name| format!("--machine={name}")));
+    words.extend(options.secrets.iter().map(|name| format!("--secret={name}")));
+
+    ["init".into(), file.into()].into_iter().chain(words.into_iter().map(OsString::from)).collect()
+}
+
+fn move_secrets(file: &Path, client: Option<&str>, names: &[String]) -> Result<u8> {
+    match OwnContainer::if_needed(file)? {
+        Some(container) => container.run(&Job::as_typed()),
+        None => splitbrain_stack_init::move_secrets(file, client, names),
+    }
 }
 
 pub(crate) fn test(asked: &Stack) -> Result<u8> {
@@ -80,23 +123,35 @@ pub(crate) fn test(asked: &Stack) -> Result<u8> {
     };
     Code::system(file).remember();
 
-    if let Stack::Campaign(asked) = asked {
-        return run_campaign(asked);
-    }
-    if let Stack::Sim { common, .. } | Stack::Chaos { common, .. } = asked
-        && let Some(file) = &common.scenario
-    {
-        return splitbrain_stack::run_scenario(
-            &options(asked)?,
-            file,
-            Interrupt::on_signals()?.flag(),
-        );
-    }
+    let scenario = match asked {
+        Stack::Sim { common, .. } | Stack::Chaos { common, .. } => common.scenario.as_deref(),
+        Stack::Campaign(campaign) => return run_campaign(campaign),
+    };
     let options = options(asked)?;
-    if is_compose_file(&options.file.to_string_lossy()) {
+    if scenario.is_none() && is_compose_file(&options.file.to_string_lossy()) {
         return test_compose(options);
     }
-    splitbrain_stack::test(&options, Interrupt::on_signals()?.flag())
+    test_system(&options, scenario)
+}
+
+fn test_system(options: &Options, scenario: Option<&Path>) -> Result<u8> {
+    if !options.is_real
+        && let Some(container) = OwnContainer::if_needed(&options.file)?
+    {
+        let job = Job {
+            input: scenario.map(Into::into),
+            output: options.junit.clone(),
+            reads_stdin: scenario.is_some(),
+            ..Job::as_typed()
+        };
+        return splitbrain_stack::with_junit(options, || container.run(&job));
+    }
+
+    let interrupt = Interrupt::on_signals()?;
+    match scenario {
+        Some(file) => splitbrain_stack::run_scenario(options, file, interrupt.flag()),
+        None => splitbrain_stack::test(options, interrupt.flag()),
+    }
 }
 
 pub(crate) fn replay(
@@ -112,6 +167,9 @@ pub(crate) fn replay(
         SystemReplay { watch: true, .. } => ReplayAction::Watch,
         _ => ReplayAction::Test,
     };
+    let reads_stdin = matches!(action, ReplayAction::Pause { .. } | ReplayAction::Debug);
+    let job = Job { input: Some(run.into()), reads_stdin, ..Job::as_typed() };
+
     let options = ReplayOptions {
         action,
         rows: options.events,
@@ -120,6 +178,7 @@ pub(crate) fn replay(
         is_committed: &received::is_committed,
         ask: &|file| received::ask_about_system(file, consent),
         build: &|file| build_service(file, consent),
+        delegate: &|file| OwnContainer::if_needed(file)?.map(|it| it.run(&job)).transpose(),
     };
     splitbrain_stack::replay(run, &options, Interrupt::on_signals()?.flag())
 }

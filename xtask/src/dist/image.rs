@@ -15,9 +15,13 @@ const DOCKERFILE: &str = "tools/image/Dockerfile";
 pub(super) fn build(tree: &Tree, program: &Path, base: Option<&str>) -> Result<Option<PathBuf>> {
     let is_running = |engine: &&str| output(Command::new(engine).arg("info")).is_ok();
     let Some(engine) = ["docker", "podman"].into_iter().find(is_running) else { return Ok(None) };
-    // Podman would otherwise add `localhost/`, which Docker keeps when it loads the archive.
-    let tag = format!("docker.io/library/{PROGRAM}");
-    let mut command = tree.program(engine, &["build", "--tag", &tag, "--file", DOCKERFILE]);
+    // splitbrain looks for the tag of its own sources. Without the registry's name, Podman would
+    // add `localhost/`, which Docker keeps when it loads the archive.
+    let sources = output(Command::new(program).arg("--sources-fingerprint"))?;
+    let latest = format!("docker.io/library/{PROGRAM}");
+    let tag = format!("{latest}:{VERSION}-{}", sources.trim());
+    let mut command = tree.program(engine, &["build", "--tag", &tag, "--tag", &latest]);
+    command.args(["--file", DOCKERFILE]).arg(format!("--build-arg=SOURCES={}", sources.trim()));
     command.args(base.map(|image| format!("--build-arg=BASE={image}")));
     if cfg!(target_os = "linux") {
         let context = tree.root.join(BUILD).join("image");
@@ -34,6 +38,6 @@ pub(super) fn build(tree: &Tree, program: &Path, base: Option<&str>) -> Result<O
     let archive = tree.root.join(DIST).join(name);
     // Podman does not overwrite an archive.
     _ = fs::remove_file(&archive);
-    output(tree.program(engine, &["save", &tag, "--output"]).arg(&archive))?;
+    output(tree.program(engine, &["save", &tag, &latest, "--output"]).arg(&archive))?;
     Ok(Some(archive))
 }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use splitbrain_core::quantity;
 
@@ -55,7 +55,7 @@ pub struct Service {
     pub other_keys: BTreeMap<String, Value>,
 }
 
-#[derive(Deserialize, Default, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Deserialize, Default, Clone, PartialEq, Eq, Debug)]
 #[serde(default)]
 pub struct Build {
     /// A directory, or the URL of a repository.
@@ -69,7 +69,6 @@ pub struct Build {
     pub secrets: Vec<FileReference>,
     pub ssh: Vec<String>,
     /// The `args` to keep off the engine's command line, which other users can read.
-    #[serde(skip)]
     pub secret_args: Vec<String>,
 }
 
@@ -99,7 +98,7 @@ pub struct VolumeOptions {
 }
 
 /// A secret or a config.
-#[derive(Deserialize, Default, Clone)]
+#[derive(Serialize, Deserialize, Default, Clone)]
 #[serde(default)]
 pub struct FileDefinition {
     pub file: Option<PathBuf>,
@@ -107,7 +106,7 @@ pub struct FileDefinition {
     pub environment: Option<String>,
 }
 
-#[derive(Deserialize, Default, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Deserialize, Default, Clone, PartialEq, Eq, Debug)]
 #[serde(default)]
 pub struct FileReference {
     pub source: String,

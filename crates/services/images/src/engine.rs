@@ -1,14 +1,15 @@
 //! Calls Docker or Podman, which accept the same commands.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io::Write;
+use std::fs::{self, File};
+use std::io::{IsTerminal, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail};
 
 use crate::compose::{Build, FileDefinition};
+use crate::host::{Host, Request};
 
 /// The variable that selects `docker`, `podman` or `none`.
 const VARIABLE: &str = "SPLITBRAIN_ENGINE";
@@ -39,8 +40,13 @@ impl Engine {
         })
     }
 
+    /// The name of its program.
+    pub const fn name(self) -> &'static str {
+        self.0
+    }
+
     /// Pulls an image unless it is present. Returns the engine's ID for it.
-    pub(crate) fn pull(self, name: &str) -> Result<String> {
+    pub fn pull(self, name: &str) -> Result<String> {
         let inspect = || self.run(&["image", "inspect", "--format", "{{.Id}}", "--", name]);
         inspect().or_else(|_| {
             announce(&format!("Pulling {name}"));
@@ -55,7 +61,7 @@ impl Engine {
     }
 
     /// Returns the engine's ID for the image.
-    pub(crate) fn build(
+    pub fn build(
         self,
         build: &Build,
         tag: &str,
@@ -90,13 +96,29 @@ impl Engine {
         checked(&format!("{} save", self.0), &mut command).map(drop)
     }
 
-    fn run(self, args: &[&str]) -> Result<String> {
+    /// Returns an image's archive in a file without a name, which cannot be left behind.
+    pub fn archive(self, id: &str) -> Result<File> {
+        let mut archive = tempfile::tempfile()?;
+        let mut command = Command::new(self.0);
+        command.args(["save", "--", id]).stdout(archive.try_clone()?);
+        checked(&format!("{} save", self.0), &mut command)?;
+
+        archive.rewind()?;
+        Ok(archive)
+    }
+
+    /// Returns the stdout of one of its commands.
+    pub fn run(self, args: &[&str]) -> Result<String> {
         checked(&format!("{} {}", self.0, args[0]), Command::new(self.0).args(args))
     }
 }
 
 /// Returns the merged files as JSON, or `None` if Compose is not installed. It needs no daemon.
 pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
+    if let Some(host) = Host::find() {
+        return host.ask(&Request::Compose { files: files.into() });
+    }
+
     let command = |words: &[&str]| {
         let mut command = Command::new(words[0]);
         command.args(&words[1..]);
@@ -192,5 +214,7 @@ fn checked(name: &str, command: &mut Command) -> Result<String> {
 }
 
 pub(crate) fn announce(step: &str) {
-    _ = writeln!(std::io::stderr(), "{}...", step.escape_debug());
+    // While splitbrain's container has the terminal, a line feed alone keeps the column.
+    let end = if std::io::stderr().is_terminal() { "\r\n" } else { "\n" };
+    _ = write!(std::io::stderr(), "{}...{end}", step.escape_debug());
 }

@@ -21,7 +21,7 @@ pub struct Image {
     /// What the user calls it.
     pub name: String,
     pub config: Config,
-    /// The directory with its files. It does not exist if the image was only exported.
+    /// The directory with its files.
     pub root: PathBuf,
     /// A path to that directory, which leads to the new files after a rebuild.
     pub stable_path: PathBuf,
@@ -114,7 +114,7 @@ impl Image {
         let entry = self.entry("/etc/passwd", user);
         let field = |index: usize| entry.get(index).map(String::as_str);
         let number = |text: Option<&str>, name: &str| {
-            let id = text.unwrap_or(name).parse().ok().or((!self.root.exists()).then_some(0));
+            let id = text.unwrap_or(name).parse().ok();
             id.with_context(|| format!("{} has no user or group named {name:?}", self.name))
         };
         let gid = match group {

@@ -5,7 +5,8 @@
 //! here starts a container, and nothing here is a public API.
 //!
 //! `compose` describes the services, and `store` gets an `image` for each. It asks the `engine` for
-//! an `archive`, whose layers `unpack` flattens.
+//! an `archive`, whose layers `unpack` flattens. In splitbrain's own container, it asks the `host`
+//! instead, through a `link`.
 
 #![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(clippy::disallowed_methods, reason = "this crate runs programs and keeps a cache")]
@@ -14,7 +15,9 @@ mod archive;
 pub mod compose;
 mod compression;
 mod engine;
+pub mod host;
 mod image;
+mod link;
 mod paths;
 mod store;
 #[cfg(test)]
@@ -23,5 +26,6 @@ mod unpack;
 
 pub use engine::{Engine, resolve_compose};
 pub use image::{Account, Config, Image};
-pub use store::{EXPORTS, Source, Store};
+pub use link::Link;
+pub use store::{Source, Store};
 pub use unpack::{BYTES_MAX, unpack_archive};

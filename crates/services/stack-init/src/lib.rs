@@ -27,14 +27,14 @@ mod tests;
 
 use std::io::IsTerminal;
 use std::path::Path;
-use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_stack_model::config::STARTER;
 use splitbrain_stack_run::output::write_out;
 
-pub use client::visit::{ClientOptions, ClientSource, move_secrets, serve};
-use client::{har, openapi, visit};
+pub use client::client_draft::is_tracked;
+pub use client::visit::{ClientOptions, ClientSource, add_client, listen, move_secrets, serve};
+use client::{har, openapi};
 use containers::ComposeDraft;
 use files::Changes;
 use project::{Project, compose};
@@ -124,18 +124,17 @@ fn draft_host_programs(file: &Path, directory: &Path, project: &Project) -> Resu
     Ok(())
 }
 
-/// Adds a request list to `file`, which is drafted first if it does not exist.
-pub fn init_client(
+/// Drafts `file` if it does not exist, so that a client can be added to it.
+pub fn draft_for_client(
     file: &Path,
     programs: &Programs,
-    mut options: ClientOptions,
-    stop: &AtomicBool,
-) -> Result<u8> {
+    options: &mut ClientOptions,
+) -> Result<()> {
     if file.symlink_metadata().is_err() {
         draft_file(file, programs)?;
         options.client.get_or_insert("visitor".into());
     }
-    visit::add_client(file, &options, stop)
+    Ok(())
 }
 
 /// Drafts a client for the machine `web` from an OpenAPI description, for fuzzing.

@@ -24,6 +24,7 @@ mod machines;
 mod model;
 mod mounts;
 mod operator;
+mod outline;
 mod outside;
 mod presets;
 mod programs;
@@ -58,6 +59,7 @@ pub use login::Login;
 pub use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
 };
+pub use outline::Outline;
 pub use outside::ensure_no_outside_servers;
 pub use presets::Dialect;
 pub use queries::{Layout, query_program, session_command, sqlite_command};

@@ -5,7 +5,6 @@ mod test_cache;
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -21,12 +20,6 @@ use crate::run::{self, Environment, Focus, Halt, Mode, Monitor, OnPause, RunResu
 use setup_cache::{SetupCache, Stage, StageInputs};
 pub use test_cache::{Inputs, TestCache};
 
-/// The narrowest settings with which splitbrain works in a container.
-const DOCKER_RUN: &str = r#"    docker run --rm -it --user "$(id -u):$(id -g)" --cap-drop ALL --network none \
-      --security-opt seccomp=unconfined --security-opt apparmor=unconfined \
-      --security-opt systempaths=unconfined \
-      -v splitbrain:/cache -v "$PWD:/project" splitbrain"#;
-
 /// The error on a machine that cannot simulate programs.
 #[derive(Debug)]
 pub struct NoSimulation(String);
@@ -35,16 +28,9 @@ impl NoSimulation {
     fn new(system: &System, why: &Unavailable) -> Self {
         let file = system.file.display();
         Self(match system.has_containers() {
-            true => {
-                let name = system.file.file_name().unwrap_or_default().display();
-                let mut command = format!("{DOCKER_RUN} sim {name}");
-                if system.file.parent().is_some_and(|parent| parent != Path::new("")) {
-                    command.insert_str(0, "    # in the directory of the file\n");
-                }
-                format!(
-                    "{why}\n  Your images are now in .splitbrain/images, so you can also use splitbrain's own container:\n{command}"
-                )
-            }
+            true => format!(
+                "{why}\n  If Docker or Podman is running, 'splitbrain sim' uses a container instead"
+            ),
             false => format!("{why}\n  'splitbrain chaos {file}' runs your programs in real time"),
         })
     }

@@ -31,7 +31,7 @@ mod testing;
 pub use commands::campaign;
 pub use commands::replay::{ReplayAction, ReplayOptions, replay};
 pub use commands::scenario::run_scenario;
-pub use commands::test::test;
+pub use commands::test::{test, with_junit};
 pub use options::injection::parse_injection;
 pub use options::{Budget, Options, RacePart, Races};
 pub use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};

@@ -7,6 +7,7 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use serde_json::{Map, Value};
 use splitbrain_core::SharedSort;
+use splitbrain_images::host::{Host, Request};
 use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::config::dotenv::{self, Variables};
 use splitbrain_stack_model::config::secrets::{declare_credential, env_file};
@@ -36,13 +37,22 @@ pub(crate) struct ClientDraft {
 /// `.gitignore` has no effect on a file that Git already tracks.
 pub(crate) fn ensure_env_file_is_untracked(directory: &Path, client: &str) -> Result<()> {
     let name = env_file(client);
-    let arguments = ["-c", "core.fsmonitor=", "ls-files", "--", &name];
-    let listing = Command::new("git").arg("-C").arg(directory).args(arguments).output();
     ensure!(
-        listing.map(|it| it.stdout).unwrap_or_default().is_empty(),
+        !is_tracked(directory, &name)?,
         "cannot save credentials in {name}, because Git tracks it; run 'git rm --cached {name}' in its directory first"
     );
     Ok(())
+}
+
+/// Whether Git tracks a file. splitbrain's own container cannot see the repository.
+pub fn is_tracked(directory: &Path, name: &str) -> Result<bool> {
+    if let Some(host) = Host::find() {
+        return host.ask(&Request::IsTracked { directory: directory.into(), name: name.into() });
+    }
+
+    let arguments = ["-c", "core.fsmonitor=", "ls-files", "--", name];
+    let listing = Command::new("git").arg("-C").arg(directory).args(arguments).output();
+    Ok(listing.is_ok_and(|listing| !listing.stdout.is_empty()))
 }
 
 impl ClientDraft {

@@ -27,7 +27,7 @@ mod translate;
 mod tune;
 mod values;
 
-pub(crate) use command::add_client;
-pub use command::{ClientOptions, ClientSource};
+pub use command::{ClientOptions, ClientSource, add_client};
 pub use move_out::move_secrets;
+pub use proxy::listen;
 pub use serve::serve;

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use splitbrain_images::compose::{Build, Project, Service};
 use splitbrain_images::{Image, Source, Store};
-use splitbrain_machine::Machine;
 
 use super::container::{Container, Definition};
 use super::fields::{Entry, Fields, Parsed};
@@ -186,7 +185,7 @@ impl Images {
     fn store(&self, entry: Entry<'_>) -> Parsed<&Store> {
         let why = "containers only work in a file that has been saved";
         let directory = self.directory.as_ref().ok_or_else(|| entry.error(why))?;
-        Ok(self.store.get_or_init(|| Store::new(directory, Machine::try_one().is_err())))
+        Ok(self.store.get_or_init(|| Store::new(directory)))
     }
 }
 

@@ -38,6 +38,8 @@ pub struct ReplayOptions<'a> {
     pub ask: &'a dyn Fn(&Path) -> Result<()>,
     /// Compiles the programs of a `system.toml`, if that is splitbrain's job.
     pub build: &'a dyn Fn(&Path) -> Result<()>,
+    /// Returns the exit status if it has run the whole command elsewhere, for a `system.toml`.
+    pub delegate: &'a dyn Fn(&Path) -> Result<Option<u8>>,
 }
 
 #[derive(PartialEq, Eq)]
@@ -70,6 +72,10 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
         if !saved.is_confined {
             (options.ask)(&saved.recipe.file)?;
         }
+    }
+
+    if let Some(status) = (options.delegate)(&saved.recipe.file)? {
+        return Ok(status);
     }
 
     let build = &|| (options.build)(&saved.recipe.file);

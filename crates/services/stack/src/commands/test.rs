@@ -45,6 +45,11 @@ impl Monitor for WithDeadline<'_> {
 }
 
 pub fn test(options: &Options, stop: &AtomicBool) -> Result<u8> {
+    with_junit(options, || run_test(options, stop))
+}
+
+/// Makes sure that there is a JUnit report, even if `test` ends without a verdict.
+pub fn with_junit(options: &Options, test: impl FnOnce() -> Result<u8>) -> Result<u8> {
     if let Some(path) = &options.junit {
         outputs::check(path, &[&options.file], Some(Kind::Junit))?;
     }
@@ -60,7 +65,7 @@ pub fn test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     {
         report("the test did not finish")?;
     }
-    run_test(options, stop).inspect_err(|why| _ = report(&format!("{why:#}")))
+    test().inspect_err(|why| _ = report(&format!("{why:#}")))
 }
 
 fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {

@@ -85,7 +85,7 @@ struct Bench<'a> {
     is_saved: Cell<bool>,
 }
 
-pub(crate) fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool) -> Result<u8> {
+pub fn add_client(file: &Path, options: &ClientOptions, stop: &AtomicBool) -> Result<u8> {
     let destination = Destination::choose(file, options)?;
     let Destination { client, machines, text, loader } = &destination;
     // Bad input is rejected before the setup, which can take minutes.

@@ -8,12 +8,15 @@ mod listener;
 mod wire;
 
 use std::collections::BTreeMap;
+use std::net::TcpListener;
 use std::ops::ControlFlow;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+pub use listener::listen;
 use listener::{BrowserRequest, Incoming, Route};
+use splitbrain_images::host::Host;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::time::{MS, SECOND};
@@ -77,13 +80,12 @@ impl Proxy {
         for machine in machines {
             let to = system.target(machine).context("the machine is gone")?;
             let own = system.programs[system.program_of(to)].default_port();
-            let listeners = match port.take() {
+            let (listeners, port) = match port.take() {
                 Some(port) => {
-                    listener::bind(port).with_context(|| format!("cannot listen on port {port}"))?
+                    open(port).with_context(|| format!("cannot listen on port {port}"))?
                 }
-                None => listener::bind(own).or_else(|_| listener::bind(0))?,
+                None => open(own).or_else(|_| open(0))?,
             };
-            let port = listeners[0].local_addr()?.port();
             urls.push((machine.clone(), format!("http://localhost:{port}")));
             let route = Route { machine: machine.clone(), to, recorder: recorder.clone() };
             for listener in listeners {
@@ -225,4 +227,14 @@ impl Connection {
         start.append(&mut self.buffer);
         self.browser.send(start).is_ok()
     }
+}
+
+/// Returns the listeners, and the port at which the user's browser reaches them.
+fn open(port: u16) -> Result<(Vec<TcpListener>, u16)> {
+    let host = Host::find();
+    let listeners = listen(if host.is_some() { 0 } else { port })?;
+    let address = listeners[0].local_addr()?;
+
+    let port = host.map_or(Ok(address.port()), |host| host.forward(port, address))?;
+    Ok((listeners, port))
 }

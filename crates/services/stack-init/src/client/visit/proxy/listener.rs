@@ -44,7 +44,7 @@ pub(super) struct Route {
 }
 
 /// Takes a port for both IPv4 and IPv6, because a browser may use either for `localhost`.
-pub(super) fn bind(port: u16) -> io::Result<Vec<TcpListener>> {
+pub fn listen(port: u16) -> io::Result<Vec<TcpListener>> {
     const ATTEMPTS: usize = 20;
     if port == 0 {
         let mut attempts = (1..ATTEMPTS).map(|_| bind_both(0));
@@ -200,7 +200,7 @@ mod tests {
     fn a_port_that_either_address_uses_is_not_taken() {
         for ip in LOOPBACK {
             let server = TcpListener::bind((ip, 0)).unwrap();
-            let error = bind(server.local_addr().unwrap().port()).unwrap_err();
+            let error = listen(server.local_addr().unwrap().port()).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::AddrInUse);
         }
     }
