@@ -20,6 +20,8 @@ mod campaign;
 mod clients;
 #[path = "machines/code_report.rs"]
 mod code_report;
+#[path = "machines/compose.rs"]
+mod compose;
 #[path = "machines/containers.rs"]
 mod containers;
 #[path = "machines/databases.rs"]
