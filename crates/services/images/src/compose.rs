@@ -12,6 +12,10 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use splitbrain_core::quantity;
 
+use crate::variables;
+
+pub(crate) const UNEXPECTED: &str = "unexpected output from Compose";
+
 #[derive(Deserialize, Default)]
 #[serde(default)]
 pub struct Project {
@@ -19,6 +23,10 @@ pub struct Project {
     pub services: BTreeMap<String, Service>,
     pub secrets: BTreeMap<String, FileDefinition>,
     pub configs: BTreeMap<String, FileDefinition>,
+    pub networks: BTreeMap<String, NetworkDefinition>,
+    /// The whole output, including the keys that have no field here.
+    #[serde(skip)]
+    pub document: Value,
 }
 
 #[derive(Deserialize, Default, Clone)]
@@ -46,13 +54,25 @@ pub struct Service {
     pub stop_grace_period: Option<u64>,
     pub container_name: Option<String>,
     pub hostname: Option<String>,
+    pub domainname: Option<String>,
     pub links: Vec<String>,
+    #[serde(deserialize_with = "host_entries")]
+    pub extra_hosts: Vec<(String, String)>,
+    pub dns_search: Vec<String>,
     pub networks: BTreeMap<String, Option<Network>>,
     pub network_mode: Option<String>,
     pub scale: Option<u16>,
     pub deploy: Deploy,
-    #[serde(flatten)]
-    pub other_keys: BTreeMap<String, Value>,
+    pub group_add: Vec<String>,
+    pub cap_add: Vec<String>,
+    pub cap_drop: Vec<String>,
+    /// Each is a number, or has a `soft` and a `hard` limit.
+    pub ulimits: BTreeMap<String, Value>,
+    pub read_only: bool,
+    pub stdin_open: bool,
+    pub tty: bool,
+    /// The plugin that takes the place of a container.
+    pub provider: Option<Value>,
 }
 
 #[derive(Serialize, Deserialize, Default, Clone, PartialEq, Eq, Debug)]
@@ -76,6 +96,8 @@ pub struct Build {
 #[serde(default)]
 pub struct Port {
     pub target: u16,
+    /// A port of the host, or a range to choose from.
+    pub published: Option<String>,
     pub protocol: String,
 }
 
@@ -102,6 +124,7 @@ pub struct VolumeOptions {
 #[serde(default)]
 pub struct FileDefinition {
     pub file: Option<PathBuf>,
+    /// This is also the value of `environment`, if that variable is set.
     pub content: Option<String>,
     pub environment: Option<String>,
 }
@@ -111,6 +134,8 @@ pub struct FileDefinition {
 pub struct FileReference {
     pub source: String,
     pub target: Option<String>,
+    #[serde(deserialize_with = "file_mode")]
+    pub mode: Option<u32>,
 }
 
 /// Times are in nanoseconds. The aliases are the names in an image's config.
@@ -136,19 +161,39 @@ pub struct Dependency {
 #[serde(default)]
 pub struct Network {
     pub aliases: Vec<String>,
+    pub gw_priority: i64,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct NetworkDefinition {
+    /// What Docker calls it. Two definitions with the same name are one network.
+    pub name: String,
+    pub internal: bool,
 }
 
 #[derive(Deserialize, Default, Clone)]
 #[serde(default)]
 pub struct Deploy {
     pub replicas: Option<u16>,
-    pub resources: BTreeMap<String, Value>,
 }
 
 impl Project {
     pub fn parse(json: &str) -> Result<Self> {
         // Compose doubles every dollar sign, so that its output is a valid Compose file again.
-        serde_json::from_str(&json.replace("$$", "$")).context("unexpected output from Compose")
+        let document: Value = serde_json::from_str(&json.replace("$$", "$")).context(UNEXPECTED)?;
+        let mut project = Self::deserialize(&document).context(UNEXPECTED)?;
+
+        for definition in project.secrets.values_mut().chain(project.configs.values_mut()) {
+            let Some(name) = &definition.environment else { continue };
+            definition.content = variables::value(&document, name).or(definition.content.take());
+        }
+        Ok(Self { document, ..project })
+    }
+
+    /// The variables that Compose has replaced with an empty string.
+    pub fn unset_variables(&self) -> Vec<String> {
+        variables::unset(&self.document)
     }
 
     /// Whether another service waits for this one to exit.
@@ -217,6 +262,27 @@ impl Service {
 /// Parses `80` or `80/tcp`.
 pub(crate) fn tcp_port(text: &str) -> Option<u16> {
     text.trim_end_matches("/tcp").parse().ok()
+}
+
+/// Depending on its version, Compose prints a map, or a list of `name=address` or `name:address`.
+fn host_entries<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<(String, String)>, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let listed = value.as_array().into_iter().flatten();
+    let listed = listed.filter_map(|entry| entry.as_str()?.split_once(['=', ':']));
+    let mapped = value.as_object().into_iter().flatten();
+    let mapped = mapped.filter_map(|(name, address)| Some((name.as_str(), address.as_str()?)));
+
+    Ok(listed.chain(mapped).map(|(name, address)| (name.into(), address.into())).collect())
+}
+
+/// Depending on its version, Compose prints a number or an octal string.
+fn file_mode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    Ok(match Value::deserialize(deserializer)? {
+        Value::String(text) => u32::from_str_radix(&text, 8).ok(),
+        number => number.as_u64().and_then(|mode| mode.try_into().ok()),
+    })
 }
 
 fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {

@@ -8,8 +8,9 @@ use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail};
 
-use crate::compose::{Build, FileDefinition};
+use crate::compose::{Build, FileDefinition, UNEXPECTED};
 use crate::host::{Host, Request};
+use crate::variables;
 
 /// The variable that selects `docker`, `podman` or `none`.
 const VARIABLE: &str = "SPLITBRAIN_ENGINE";
@@ -85,6 +86,10 @@ impl Engine {
         // Podman's default format cannot hold a HEALTHCHECK.
         command.args((self.0 == "podman").then_some("--format=docker"));
         add_build_args(build, &mut command);
+        // The engine reads such a secret from its own environment, which does not include .env.
+        for secret in build.secrets.iter().filter_map(|reference| secrets.get(&reference.source)) {
+            command.envs(secret.environment.iter().zip(&secret.content));
+        }
         command.args(build_options(build, secrets)).args(["--", &build.context]);
         checked(&format!("{} build", self.0), &mut command)?;
         Ok(fs::read_to_string(scratch.path().join("id"))?.trim().into())
@@ -133,18 +138,32 @@ pub fn resolve_compose(files: &[PathBuf]) -> Result<Option<String>> {
     let Some(words) = installed.find(is_recent) else {
         return Ok(None);
     };
-    let mut config = command(words);
-    for file in files {
-        config.arg("--file").arg(file);
-    }
-    config.args(["config", "--format", "json"]);
     let name = format!("{} config", words.join(" "));
+    let config = |query: Option<&Path>| {
+        let mut config = command(words);
+        for file in files.iter().map(PathBuf::as_path).chain(query) {
+            config.arg("--file").arg(file);
+        }
+        run_config(&name, config.args(["config", "--format", "json"]))
+    };
+
+    let (mut document, warnings) = config(None)?;
+    if let Some(query) = variables::query_file(&document) {
+        let file = tempfile::NamedTempFile::new()?;
+        fs::write(file.path(), query)?;
+        document = config(Some(file.path()))?.0;
+    }
+    variables::with_unset(document, &warnings).map(Some)
+}
+
+/// Returns the output of `docker compose config`, and its warnings.
+fn run_config(name: &str, command: &mut Command) -> Result<(serde_json::Value, String)> {
     // An error in an env file quotes the value, which may be a secret.
-    let json = checked(&name, &mut config).map_err(|error| {
+    let [json, warnings] = outputs(name, command).map_err(|error| {
         let text = error.to_string();
         text.split_once(QUOTED_VALUE).map_or(error, |(start, _)| anyhow!("{start}{QUOTED_VALUE}"))
-    });
-    json.map(Some)
+    })?;
+    Ok((serde_json::from_str(&json).context(UNEXPECTED)?, warnings))
 }
 
 /// Copies the Dockerfile into `scratch`, next to an ignore file that also lists splitbrain's files.
@@ -200,13 +219,18 @@ fn build_options(build: &Build, secrets: &BTreeMap<String, FileDefinition>) -> V
     options
 }
 
-/// Returns a command's stdout. The error ends with the last lines of its output.
+/// Returns a command's stdout.
 fn checked(name: &str, command: &mut Command) -> Result<String> {
+    outputs(name, command).map(|[stdout, _]| stdout)
+}
+
+/// Returns a command's stdout and stderr. The error ends with the last lines of both.
+fn outputs(name: &str, command: &mut Command) -> Result<[String; 2]> {
     let output = command.stdin(Stdio::null()).output();
     let Output { status, stdout, stderr } = output.with_context(|| format!("'{name}' failed"))?;
     let [stdout, stderr] = [&stdout, &stderr].map(|bytes| String::from_utf8_lossy(bytes));
     if status.success() {
-        return Ok(stdout.trim().into());
+        return Ok([stdout.trim().into(), stderr.into_owned()]);
     }
     let all = stdout.lines().chain(stderr.lines());
     let lines = Vec::from_iter(all.filter(|line| !line.trim().is_empty()));

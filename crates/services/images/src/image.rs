@@ -13,7 +13,7 @@ use crate::compose::{HealthCheck, tcp_port};
 use crate::paths::resolve;
 
 /// This computer's architecture, as images name it.
-pub(crate) const ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+pub const ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 const TEXT_BYTES_MAX: u64 = 1 << 20;
 
 pub struct Image {
@@ -122,6 +122,11 @@ impl Image {
             name => number(self.entry("/etc/group", name).get(2).map(String::as_str), name)?,
         };
         Ok(Account { uid: number(field(2), user)?, gid, home: field(5).unwrap_or("/").into() })
+    }
+
+    /// Looks up a group by its name or number.
+    pub fn group(&self, name: &str) -> Result<u32> {
+        Ok(self.account(&format!("0:{name}"))?.gid)
     }
 
     /// The fields of the line with this name or ID.

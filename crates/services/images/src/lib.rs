@@ -23,9 +23,10 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod unpack;
+mod variables;
 
 pub use engine::{Engine, resolve_compose};
-pub use image::{Account, Config, Image};
+pub use image::{ARCHITECTURE, Account, Config, Image};
 pub use link::Link;
 pub use store::{Source, Store};
 pub use unpack::{BYTES_MAX, unpack_archive};

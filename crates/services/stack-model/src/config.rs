@@ -9,10 +9,12 @@ mod checks;
 mod clients;
 mod cluster;
 mod compose;
+mod compose_keys;
 mod container;
 mod content;
 mod context;
 mod deploy;
+mod differences;
 pub mod dotenv;
 mod dumps;
 mod fields;
@@ -43,7 +45,6 @@ mod template;
 mod tests;
 mod topology;
 pub mod tree;
-mod unsimulated;
 mod vacuous;
 
 pub use builtin::{
@@ -52,8 +53,10 @@ pub use builtin::{
 };
 pub use clients::METHODS;
 pub use compose::machine_name;
+pub use compose_keys::is_known_compose_key;
 pub use container::Container;
 pub use context::read_limited;
+pub use differences::Differences;
 pub use installed::Installed;
 pub use login::Login;
 pub use model::{

@@ -8,12 +8,14 @@ use std::sync::Arc;
 
 use splitbrain_images::compose::{Build, Project, Service};
 use splitbrain_images::{Image, Source, Store};
+use splitbrain_term::text::listed;
 
 use super::container::{Container, Definition};
+use super::differences::Differences;
 use super::fields::{Entry, Fields, Parsed};
 use super::secrets::Declared;
 use super::template::{OWN, is_in_names};
-use super::{granted_files, mounts, server_images, unsimulated};
+use super::{compose_keys, granted_files, mounts, server_images};
 use crate::text::secrets::{is_secret_name, passwords};
 
 /// The keys that choose an image.
@@ -68,9 +70,11 @@ impl Images {
         key: Entry<'_>,
         machines: &Fields<'_>,
         is_replaced: &dyn Fn(&str) -> bool,
-        gaps: &mut Vec<String>,
+        differences: &mut Differences,
     ) -> Parsed<Vec<ComposeService>> {
         let project = self.project(key)?;
+        note_differences(&project, machines, is_replaced, differences);
+
         let mut services = Vec::new();
         for (original, service) in &project.services {
             let name = machine_name(original);
@@ -78,17 +82,18 @@ impl Images {
             aliases.extend((name != *original).then(|| original.clone()));
             self.aliases.borrow_mut().insert(name.clone(), aliases);
             let copies = service.deploy.replicas.or(service.scale).unwrap_or(1);
-            if is_replaced(&name) || copies == 0 {
+            if is_replaced(&name) || copies == 0 || service.provider.is_some() {
                 continue;
             }
             let fields = machines.read(&name, Entry::program)?.unwrap_or_default();
             let source = self.source(&name, &fields)?;
             let source = source.map_or_else(|| self.with_bases(key, &project, original), Ok)?;
-            let mut mounts = mounts::of_service(self.directory(), &project, original, gaps);
-            mounts.extend(granted_files::of_service(&project, original, gaps));
+            let mut mounts = mounts::of_service(self.directory(), &project, original, differences);
+            mounts.extend(
+                granted_files::of_service(&project, original).map_err(|why| key.error(why))?,
+            );
             let definition =
                 Definition { name: name.clone(), service: project.effective(original), mounts };
-            gaps.extend(unsimulated::ignored_settings(&name, service));
             services.push(ComposeService {
                 container: self.container(key, &source, &definition.into())?,
                 is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),
@@ -196,6 +201,39 @@ pub fn machine_name(service: &str) -> String {
     let starts_with_letter = name.starts_with(|letter: char| letter.is_ascii_alphabetic());
     let name = if is_reserved || !starts_with_letter { format!("service-{name}") } else { name };
     name.chars().take(NAME_MAX).collect()
+}
+
+/// Records Compose's warnings, and the keys that are not simulated.
+fn note_differences(
+    project: &Project,
+    machines: &Fields<'_>,
+    is_replaced: &dyn Fn(&str) -> bool,
+    differences: &mut Differences,
+) {
+    let unset = project.unset_variables();
+    if !unset.is_empty() {
+        let names = listed(&unset);
+        let warning = format!("Compose found no value for {names}, and used an empty string");
+        differences.warnings.push(warning);
+    }
+
+    let mut document = project.document.clone();
+    let mut names = Vec::new();
+    for (original, service) in &project.services {
+        let name = machine_name(original);
+        if !is_replaced(&name) && service.deploy.replicas.or(service.scale) != Some(0) {
+            names.push(original.as_str());
+        }
+
+        // These keys describe an image that the test does not use.
+        let own_keys = machines.table(&name).unwrap_or_default();
+        if IMAGE_KEYS.iter().any(|key| own_keys.get(key).is_some())
+            && let Some(keys) = document["services"][original].as_object_mut()
+        {
+            keys.retain(|key, _| key != "build" && key != "platform");
+        }
+    }
+    compose_keys::check(&document, &names, differences);
 }
 
 /// A secret goes into the engine's environment, where a proxy would apply to the engine too.

@@ -1,6 +1,5 @@
-//! Turns the secrets and configs that a Compose service is granted into read-only mounts.
+//! Turns the secrets and configs that a Compose service is granted into mounts.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use splitbrain_images::compose::{FileDefinition, FileReference, Project};
@@ -8,36 +7,59 @@ use splitbrain_machine::container::{Mount, Source};
 
 pub(super) const SECRETS: &str = "/run/secrets";
 
-/// Adds a line to `gaps` for each value that is not available.
-pub(super) fn of_service(project: &Project, name: &str, gaps: &mut Vec<String>) -> Vec<Mount> {
+/// Fails where Compose would not start the service.
+pub(super) fn of_service(project: &Project, name: &str) -> Result<Vec<Mount>, String> {
     let service = &project.services[name];
-    let secrets = service.secrets.iter().map(|secret| (secret, &project.secrets, SECRETS));
-    let configs = service.configs.iter().map(|config| (config, &project.configs, "/"));
+    let kinds = [
+        ("secret", &service.secrets, &project.secrets, SECRETS),
+        ("config", &service.configs, &project.configs, "/"),
+    ];
 
     let mut mounts = Vec::new();
-    for (reference, definitions, directory) in secrets.chain(configs) {
-        match file(reference, definitions, directory.as_ref()) {
-            Some(file) => mounts.push(file),
-            None => {
-                gaps.push(format!("{name} with {}: its value is not available", reference.source));
-            }
+    for (kind, references, definitions, directory) in kinds {
+        for reference in references {
+            let Some(definition) = definitions.get(&reference.source) else { continue };
+            let mount = mount(reference, definition, directory.as_ref()).map_err(|why| {
+                format!("{name} needs the {kind} {}, but {why}", reference.source)
+            })?;
+            mounts.extend(mount);
         }
     }
-    mounts
+    Ok(mounts)
 }
 
-#[expect(clippy::disallowed_methods, reason = "Compose takes such a secret from the environment")]
-fn file(
+/// Returns `None` for an empty value, as Compose does, and for a source that is not simulated.
+fn mount(
     reference: &FileReference,
-    definitions: &BTreeMap<String, FileDefinition>,
+    definition: &FileDefinition,
     directory: &Path,
-) -> Option<Mount> {
+) -> Result<Option<Mount>, String> {
+    let source = match definition {
+        FileDefinition { content: Some(text), .. } if text.is_empty() => return Ok(None),
+        FileDefinition { content: Some(text), .. } => Source::Text(text.clone()),
+        FileDefinition { environment: Some(name), .. } => {
+            return Err(format!("the variable {name} is not set in your shell or in .env"));
+        }
+        FileDefinition { file: Some(file), .. } => host_file(file)?,
+        FileDefinition { .. } => return Ok(None),
+    };
+
+    // Compose mounts a file, but copies a value into the container.
+    let is_read_only = definition.content.is_none();
     let target = directory.join(reference.target.as_ref().unwrap_or(&reference.source));
-    let FileDefinition { file, content, environment } = definitions.get(&reference.source)?;
-    let text = content.clone().or_else(|| std::env::var(environment.as_ref()?).ok());
-    let source = text.map(Source::Text).or_else(|| {
-        let path = file.as_ref()?.canonicalize().ok()?;
-        Some(if path.is_dir() { Source::Directory(path) } else { Source::File(path) })
-    })?;
-    Some(Mount { target, source, is_read_only: true })
+    Ok(Some(Mount { target, source, is_read_only }))
+}
+
+fn host_file(file: &Path) -> Result<Source, String> {
+    // A common way to leave a secret empty.
+    if file == Path::new("/dev/null") {
+        return Ok(Source::Text(String::new()));
+    }
+
+    match file.canonicalize() {
+        Ok(path) if path.is_dir() => Ok(Source::Directory(path)),
+        Ok(path) if path.is_file() => Ok(Source::File(path)),
+        Ok(_) => Err(format!("{} is not a regular file", file.display())),
+        Err(error) => Err(format!("{} cannot be read: {error}", file.display())),
+    }
 }

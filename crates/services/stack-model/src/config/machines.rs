@@ -38,7 +38,7 @@ pub(super) fn read(
     };
     let compose = file.get("compose");
     let services =
-        compose.map(|key| images.services(key, &machines, &is_replaced, &mut system.gaps));
+        compose.map(|key| images.services(key, &machines, &is_replaced, &mut system.differences));
     let services = services.transpose()?.unwrap_or_default();
     let is_service = |name: &str| services.iter().any(|service| service.name == name);
     let mut own = machines.0.clone();

@@ -13,6 +13,7 @@ use typed_index_collections::TiVec;
 use super::builtin::{Builtin, Request, Sender, Stub, variable_values};
 use super::container::Container;
 use super::context::Context;
+use super::differences::Differences;
 use super::login::Login;
 use super::presets::Preset;
 use super::races::Races;
@@ -73,8 +74,9 @@ pub struct System {
     pub versions: OnceLock<String>,
     /// The secrets in the file and its env files.
     pub secrets: Secrets,
-    /// What its containers ask for, but cannot be simulated.
+    /// What a passing test of its containers does not show.
     pub gaps: Vec<String>,
+    pub differences: Differences,
     /// A fingerprint of the file's text.
     pub checksum: u64,
 }

@@ -8,6 +8,7 @@ use splitbrain_machine::container::{Initial, Mount, Source};
 use splitbrain_term::text::listed;
 
 use super::container::{NAMED, PROJECT, volume_name};
+use super::differences::Differences;
 use super::model::{Role, System};
 
 /// Every machine has its own version of these.
@@ -15,24 +16,26 @@ const SIMULATED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resol
 /// These describe the user's computer, and the machine would no longer be the same everywhere.
 const HOST_SETTINGS: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
 
-/// Adds a line to `gaps` for each mount that cannot be simulated.
+/// Adds each mount that cannot be simulated to `differences`.
 pub(super) fn of_service(
     root: &Path,
     project: &Project,
     name: &str,
-    gaps: &mut Vec<String>,
+    differences: &mut Differences,
 ) -> Vec<Mount> {
     let service = &project.services[name];
     let mut mounts = Vec::new();
     for reference in &service.volumes_from {
         let (owner, mode) = reference.split_once(':').unwrap_or((reference, ""));
         let volumes = project.services.get(owner).into_iter().flat_map(|other| &other.volumes);
-        let inherited = volumes.filter_map(|volume| mount(root, owner, volume, &mut Vec::new()));
+        let inherited =
+            volumes.filter_map(|volume| mount(root, owner, volume, &mut Differences::default()));
         mounts.extend(
             inherited.map(|it| Mount { is_read_only: it.is_read_only || mode == "ro", ..it }),
         );
     }
-    mounts.extend(service.volumes.iter().filter_map(|volume| mount(root, name, volume, gaps)));
+    mounts
+        .extend(service.volumes.iter().filter_map(|volume| mount(root, name, volume, differences)));
     mounts.extend(service.tmpfs.iter().map(|spec| {
         let target = spec.split_once(':').map_or(spec.as_str(), |(target, _)| target);
         Mount { target: target.into(), source: Source::Temporary, is_read_only: false }
@@ -74,7 +77,12 @@ pub(super) fn shared(system: &System) -> Vec<String> {
     users.into_iter().map(describe).collect()
 }
 
-fn mount(root: &Path, service: &str, volume: &Volume, gaps: &mut Vec<String>) -> Option<Mount> {
+fn mount(
+    root: &Path,
+    service: &str,
+    volume: &Volume,
+    differences: &mut Differences,
+) -> Option<Mount> {
     let target = Path::new("/").join(&volume.target);
     let own_name = volume_name(&format!("{service}{}", target.display()));
     let source = match (volume.kind.as_str(), volume.source.as_deref()) {
@@ -90,14 +98,13 @@ fn mount(root: &Path, service: &str, volume: &Volume, gaps: &mut Vec<String>) ->
         ("bind", Some(path)) => match bound(root, path.as_ref()) {
             Some(source) => source,
             None => {
-                gaps.push(format!("{service} with {path}: no socket or device is ever mounted"));
+                let key = format!("volumes:{}", target.display());
+                differences.add(service, &key, "no socket or device is ever mounted");
                 return None;
             }
         },
-        (kind, _) => {
-            gaps.push(format!("{service} with its {kind} mount at {}", target.display()));
-            return None;
-        }
+        // `compose_keys` reports any other type.
+        _ => return None,
     };
     Some(Mount { target, source, is_read_only: volume.read_only })
 }

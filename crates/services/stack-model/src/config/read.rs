@@ -28,7 +28,7 @@ pub struct Loader {
     images: Images,
 }
 
-const TEST_KEYS: [&str; 15] = [
+const TEST_KEYS: [&str; 16] = [
     "time",
     "longest-fault",
     "at-once",
@@ -44,6 +44,7 @@ const TEST_KEYS: [&str; 15] = [
     "cluster",
     "suggest",
     "ignore-suggestions",
+    "ignore-keys",
 ];
 
 pub fn read(file: &Path) -> Result<System> {
@@ -210,6 +211,9 @@ fn system(file: Fields<'_>, images: &Images) -> Parsed<System> {
         system.accepted.push(accepted::read(&system, entry)?);
     }
     machines::finish(&mut system, images);
+
+    let ignored_keys = test.read("ignore-keys", Entry::texts)?.unwrap_or_default();
+    system.gaps.extend(system.differences.ignore(ignored_keys));
     finish(system, &file)
 }
 

@@ -54,9 +54,10 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
         lines.extend(calls.iter().map(|line| format!("  {line}")));
     }
     lines.extend(cause::denied(world.system, &world.record, host).map(|it| format!("note: {it}")));
-    lines.extend(
-        world.warnings.values().filter(|it| !it.is_empty()).map(|it| format!("warning: {it}")),
-    );
+    let differences = &world.system.differences;
+    lines.extend(differences.note().map(|note| format!("note: {note}")));
+    let warnings = differences.warnings.iter().chain(world.warnings.values());
+    lines.extend(warnings.filter(|text| !text.is_empty()).map(|text| format!("warning: {text}")));
     let hint = match world.system.program(host).container {
         Some(_) => container_hint(world, host),
         None => find_hint(&output.last_lines(usize::MAX)).or_else(|| network_hint(world, host)),

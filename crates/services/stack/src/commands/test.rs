@@ -14,7 +14,7 @@ use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::RaceRun;
-use splitbrain_stack_run::output::write_json_out;
+use splitbrain_stack_run::output::{write_err, write_json_out};
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SetupResult, TrialNews};
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
@@ -117,7 +117,8 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
         })
     });
     status.set("");
-    let mut verdict = verdict.or_else(|halt| halted(halt, &system, &session))?;
+    let verdict = verdict.or_else(|halt| halted(halt, &system, &session));
+    let mut verdict = verdict.or_else(|error| unless_simulation_differs(error, &system))?;
     (verdict.time, verdict.is_brief) = (begin.elapsed(), !options.is_verbose);
     let reminder = early.reminder().filter(|_| stop.load(std::sync::atomic::Ordering::Relaxed));
     verdict.warnings.extend(reminder.map(|text| (Verdict::INTERRUPTED, text)));
@@ -203,6 +204,17 @@ pub fn halted<'a>(halt: Halt, system: &'a System, session: &Session) -> Result<V
             bail!("{why}\n  The full logs are in {}", directory.display())
         }
     }
+}
+
+/// A program may only fail to start because one of its keys is not simulated. The test is then
+/// inconclusive, and the user's files are not to blame.
+fn unless_simulation_differs(error: anyhow::Error, system: &System) -> Result<Verdict<'_>> {
+    if system.differences.note().is_none() {
+        return Err(error);
+    }
+
+    write_err(&format!("error: {error:#}\n"))?;
+    Ok(Verdict::of_differences(system))
 }
 
 /// Saves a run for each finding, and returns the directory of the first.

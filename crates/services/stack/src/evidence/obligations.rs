@@ -37,6 +37,8 @@ pub(crate) enum Subject {
     Injection(usize),
     /// The regression test with this name.
     Regression(String),
+    /// One of the reasons why the Compose file means something else here than in Docker.
+    ComposeKeys(usize),
 }
 
 /// In order of precedence: evidence can only move an obligation down this list.
@@ -105,10 +107,14 @@ impl Obligations {
 
     /// Why the test is inconclusive. A doubt usually explains the unmet obligations too.
     pub(crate) fn reasons(&self) -> Vec<String> {
-        let states = self.0.values().filter(|_| self.validity() == Validity::Unknown);
-        let reasons = states.flat_map(|state| match state {
+        // A key that is not simulated may in turn explain the doubt.
+        let is_shown =
+            |subject: &Subject| !self.has_doubts() || matches!(subject, Subject::ComposeKeys(_));
+
+        let states = self.0.iter().filter(|_| self.validity() == Validity::Unknown);
+        let reasons = states.flat_map(|(subject, state)| match state {
             State::Doubted(reasons) => &reasons[..],
-            State::Unmet(reason) if !self.has_doubts() => std::slice::from_ref(reason),
+            State::Unmet(reason) if is_shown(subject) => std::slice::from_ref(reason),
             _ => &[],
         });
         let mut reasons = Vec::from_iter(reasons.cloned());

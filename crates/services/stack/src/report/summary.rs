@@ -186,8 +186,8 @@ impl<'a> Summary<'a> {
 
     /// A verdict with the statistics and warnings, which draws no conclusions.
     fn facts(&self) -> Verdict<'a> {
-        let mut warnings =
-            Vec::from_iter(self.baseline.warnings.iter().map(|it| ("remark", it.clone())));
+        let early = self.system.differences.warnings.iter().chain(&self.baseline.warnings);
+        let mut warnings = Vec::from_iter(early.map(|text| ("remark", text.clone())));
         warnings
             .extend(self.trials.iter().flat_map(|it| &it.notes).map(|it| ("remark", it.clone())));
         let unconfirmed = self.trials.iter().flat_map(|it| &it.unconfirmed);

@@ -140,6 +140,13 @@ impl<'a> Verdict<'a> {
         }
     }
 
+    /// The verdict after an error, if the Compose file is not fully simulated.
+    pub(crate) fn of_differences(system: &'a System) -> Self {
+        let mut verdict = Self::new(system, false);
+        verdict.obligations.require_same_meaning(&system.differences);
+        verdict
+    }
+
     pub(crate) fn set_findings(
         &mut self,
         findings: Findings<'a>,
@@ -234,6 +241,7 @@ impl<'a> Verdict<'a> {
                 let notes = lost_connections::notes(self.system, record, &result.recipe, failure);
                 failure.notes.splice(0..0, notes);
             }
+            failure.notes.extend(self.system.differences.note());
             failure.finding.sentence.extend(failure.count.as_ref().map(|it| format!(" ({it})")));
             for text in failure.notes.iter_mut().chain([&mut failure.finding.sentence]) {
                 result.record.secrets.hide(text);

@@ -43,11 +43,8 @@ impl Declared {
     }
 
     fn add_definition(&mut self, definition: &FileDefinition, content: Content) {
-        let FileDefinition { file, content: text, environment } = definition;
-
-        let text = text.clone().or_else(|| from_shell(environment.as_ref()?));
-        match (text, file) {
-            (Some(text), _) => self.add_text(&text, content),
+        match (&definition.content, &definition.file) {
+            (Some(text), _) => self.add_text(text, content),
             (None, Some(file)) if content == Content::Secret => self.add_secret_path(file),
             (None, Some(file)) => self.add_file(file, content),
             (None, None) => {}

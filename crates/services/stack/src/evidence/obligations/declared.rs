@@ -3,7 +3,7 @@
 //! The patterns here are exhaustive on purpose. A new section of the file, or a new kind of
 //! program, does not compile until this module says what evidence it needs.
 
-use splitbrain_stack_model::config::{Builtin, Program, Role, System};
+use splitbrain_stack_model::config::{Builtin, Differences, Program, Role, System};
 use splitbrain_stack_model::ids::ProgramId;
 
 use super::{Obligations, Subject};
@@ -16,6 +16,7 @@ impl Obligations {
             programs,
             checks,
             deploy,
+            differences,
             // These depend on the command line too: see `Summary::require_faults`.
             extra_faults: _,
             races: _,
@@ -50,6 +51,7 @@ impl Obligations {
             checksum: _,
         } = system;
         let mut all = Self::default();
+        all.require_same_meaning(differences);
         all.require(Subject::Baseline, "the fault-free run did not finish".into());
         programs.iter_enumerated().for_each(|(id, program)| all.require_program(id, program));
         for (id, check) in checks.iter_enumerated().filter(|it| deploys || it.1.after.is_none()) {
@@ -62,6 +64,13 @@ impl Obligations {
             system.stubs().for_each(|it| all.meet(&Subject::Program(system.hosts[it.0].program)));
         }
         all
+    }
+
+    /// No run can meet these, but the search goes on, because a finding is still worth having.
+    pub(crate) fn require_same_meaning(&mut self, differences: &Differences) {
+        for (index, reason) in differences.reasons().into_iter().enumerate() {
+            self.require(Subject::ComposeKeys(index), reason);
+        }
     }
 
     pub(crate) fn require_deploy(&mut self, system: &System) {
