@@ -225,17 +225,6 @@ impl Project {
         }
         service
     }
-
-    /// The hostnames of a service, apart from its own name.
-    pub fn aliases(&self, name: &str) -> Vec<String> {
-        let Some(service) = self.services.get(name) else { return Vec::new() };
-        let networks = service.networks.values().flatten();
-        let own = networks.flat_map(|network| &network.aliases);
-        let own = own.chain(&service.container_name).chain(&service.hostname).map(String::as_str);
-        let links = self.services.values().flat_map(|other| &other.links);
-        let linked = links.filter_map(|link| link.strip_prefix(name)?.strip_prefix(':'));
-        own.chain(linked).filter(|alias| *alias != name).map(String::from).collect()
-    }
 }
 
 impl Build {

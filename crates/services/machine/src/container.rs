@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::confinement::Confinement;
+
 /// The directory on a machine's disk that has a subdirectory for each volume.
 pub const VOLUMES: &str = "volumes";
 
@@ -16,6 +18,7 @@ pub struct Root {
     pub stable_path: PathBuf,
     /// A mount comes after those that contain it.
     pub mounts: Vec<Mount>,
+    pub confinement: Confinement,
 }
 
 #[derive(Serialize, Deserialize, Clone, PartialEq, Eq, Debug)]

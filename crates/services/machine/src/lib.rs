@@ -19,11 +19,13 @@
 )]
 
 mod cluster;
+pub mod confinement;
 pub mod container;
 pub mod folders;
 pub mod hooks;
 pub mod inputs;
 mod machine;
+pub mod network_view;
 mod preflight;
 pub mod pyc;
 mod saved_by;

@@ -14,6 +14,7 @@ use splitbrain_core::DiskLoss;
 use crate::container::{Process, Root};
 use crate::hooks::{Hooks, Observation, StackFrame, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
+use crate::network_view::NetworkView;
 
 /// The data directory on a machine's disk.
 pub const DISK: &str = "/tmp/splitbrain-disk";
@@ -35,6 +36,8 @@ pub struct Setup {
     pub names: Vec<String>,
     /// Further hostnames, each with the index of its machine.
     pub aliases: Vec<(u16, String)>,
+    /// If this is set, it decides about hostnames instead.
+    pub view: Option<NetworkView>,
     /// A certificate in PEM format that the machine's programs should trust.
     pub root_certificate: Option<String>,
     /// This machine's index in `names`.
@@ -324,6 +327,11 @@ pub enum Kind {
 impl Setup {
     /// The hostnames that this machine can resolve, with their addresses.
     pub fn hosts(&self) -> Vec<(String, Ipv4Addr)> {
+        if let Some(view) = &self.view {
+            let localhost = ("localhost".into(), Ipv4Addr::LOCALHOST);
+            return [localhost].into_iter().chain(view.records.iter().cloned()).collect();
+        }
+
         let machines = (0..).zip(&self.names).filter(|(id, _)| self.is_server || *id == self.me);
         let machines = machines.chain(self.aliases.iter().map(|(id, name)| (*id, name)));
         let machines = machines.map(|(id, name)| (name.clone(), address(id)));
@@ -332,6 +340,10 @@ impl Setup {
 
     pub fn date(&self) -> u64 {
         self.date.unwrap_or(DEFAULT_DATE)
+    }
+
+    pub fn hostname(&self) -> &str {
+        self.view.as_ref().map_or(self.name(), |view| &view.hostname)
     }
 
     pub(crate) fn name(&self) -> &str {

@@ -10,6 +10,7 @@ mod clients;
 mod cluster;
 mod compose;
 mod compose_keys;
+mod confinement;
 mod container;
 mod content;
 mod context;
@@ -25,6 +26,7 @@ mod login;
 mod machines;
 mod model;
 mod mounts;
+mod networks;
 mod operator;
 mod outline;
 mod outside;
@@ -62,6 +64,7 @@ pub use login::Login;
 pub use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
 };
+pub use networks::{Attachment, Namespace, Standing};
 pub use outline::Outline;
 pub use outside::ensure_no_outside_servers;
 pub use presets::Dialect;

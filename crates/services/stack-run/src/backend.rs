@@ -10,6 +10,7 @@ mod disks;
 mod doze;
 pub(crate) mod hooks;
 mod interface;
+mod networks;
 mod observations;
 mod ports;
 mod preset_disk;

@@ -16,7 +16,7 @@ pub(super) use bytecode::Bytecode;
 pub(super) use disk::{Disk, Scope, flip_bit};
 pub(super) use listing::Listings;
 pub(super) use metadata::{FileId, Metadata, Touch};
-pub(super) use mounts::protect_host;
+pub(super) use mounts::{make_root_read_only, protect_host};
 pub(super) use overlay::{Intent, Overlays};
 pub(super) use roots::Roots;
 pub(super) use sparse::copy;

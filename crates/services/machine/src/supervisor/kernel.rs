@@ -59,8 +59,9 @@ impl Kernel {
         let bytecode = Bytecode::new(setup, &overlays)?;
         overlays.apply_layers_to_host(setup)?;
         let disk = Disk::new(initial_files)?;
-        let roots = Roots::mount(setup, &mut overlays)?;
+        let mut roots = Roots::mount(setup, &mut overlays)?;
         overlays.apply_layers_to_containers(setup)?;
+        seal_read_only_roots(setup, &mut roots)?;
 
         let mut metadata = Metadata::new()?;
         metadata.add_overlays(overlays.devices());
@@ -73,7 +74,7 @@ impl Kernel {
             ),
             stdio: Stdio::default(),
             network: Network::new(setup)?,
-            services: Services::new(setup.hosts()),
+            services: Services::new(setup),
             pacing: Pacing::default(),
             databases: Databases::default(),
             disk,
@@ -210,4 +211,16 @@ fn file_watcher(setup: &Setup, overlays: &Overlays) -> Result<FileWatcher> {
     let missing = namespaces::referenced_in_tmp(setup).into_iter().filter(|path| !path.exists());
     missing.for_each(|path| watcher.record_missing(path));
     Ok(watcher)
+}
+
+/// This comes last, because the supervisor has its own changes to make to a container's files.
+fn seal_read_only_roots(setup: &Setup, roots: &mut Roots) -> Result<()> {
+    for (index, root) in setup.roots.iter().enumerate() {
+        let Some(read_only) = &root.confinement.read_only else { continue };
+
+        roots.enter(Some(index))?;
+        std::fs::create_dir_all(&read_only.working_directory)?;
+        fs::make_root_read_only()?;
+    }
+    Ok(roots.enter(None)?)
 }

@@ -53,6 +53,11 @@ pub(super) fn container_command(
     let mut command = launcher(setup, root);
     let given = program.variables.iter().map(|(name, value)| (&**name, &**value));
     let variables = own_variables(setup).into_iter().chain(given);
+
+    let confinement = program.container.as_ref().map(|it| &setup.roots[it.root].confinement);
+    let open_files = confinement.and_then(|confinement| confinement.open_files);
+    command.args(open_files.unwrap_or([u64::MAX; 2]).map(|limit| limit.to_string()));
+
     command.arg(&program.folder).args(variables.map(|(name, value)| format!("{name}={value}")));
     command.arg(END_OF_VARIABLES).args(words);
     command
@@ -103,9 +108,12 @@ fn program(words: &[OsString]) -> Result<Command> {
 
 fn enter_container(root: &OsStr, args: &[OsString]) -> Result<Command> {
     let end = args.iter().position(|argument| argument == END_OF_VARIABLES).unwrap_or(0);
-    let ([directory, variables @ ..], [_, words @ ..]) = args.split_at(end) else {
+    let ([soft, hard, directory, variables @ ..], [_, words @ ..]) = args.split_at(end) else {
         bail!("too few arguments")
     };
+    let [soft, hard] = [soft, hard].map(|limit| limit.to_string_lossy().parse::<u64>());
+    namespaces::limit_open_files([soft?, hard?])?;
+
     // As in Docker, a signal to its own process group then only reaches the container.
     rustix::process::setsid().context("setsid")?;
     rustix::process::chroot(root).context("chroot")?;

@@ -73,8 +73,15 @@ pub(super) fn set_limits() -> Result<()> {
     Ok(())
 }
 
+/// Lowers the limit for one program. It cannot exceed the machine's.
+pub(super) fn limit_open_files([soft, hard]: [u64; 2]) -> Result<()> {
+    let maximum = hard.min(process::getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX));
+    let limits = Rlimit { current: Some(soft.min(maximum)), maximum: Some(maximum) };
+    process::setrlimit(Resource::Nofile, limits).context("setrlimit")
+}
+
 pub(super) fn set_hostname(setup: &Setup) -> Result<()> {
-    nix::unistd::sethostname(setup.name()).context("failed to set the hostname")
+    nix::unistd::sethostname(setup.hostname()).context("failed to set the hostname")
 }
 
 pub(super) fn mount_proc() -> Result<()> {
@@ -108,7 +115,10 @@ pub(super) fn mount_filesystems(setup: &Setup) -> Result<()> {
 
 /// The paths and contents of the files that tell programs how to resolve hostnames.
 pub(super) fn resolver_files(setup: &Setup) -> Vec<(&'static str, String)> {
-    let hosts = setup.hosts().iter().map(|(name, ip)| format!("{ip} {name}\n")).collect();
+    let hosts = match &setup.view {
+        Some(view) => view.hosts_file.clone(),
+        None => setup.hosts().iter().map(|(name, ip)| format!("{ip} {name}\n")).collect(),
+    };
     // These are Docker's settings. The host's search domains would change the queried names.
     let resolver = "nameserver 127.0.0.11\noptions ndots:0\n".into();
     vec![("/etc/hosts", hosts), ("/etc/resolv.conf", resolver)]

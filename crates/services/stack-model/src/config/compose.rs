@@ -13,6 +13,7 @@ use splitbrain_term::text::listed;
 use super::container::{Container, Definition};
 use super::differences::Differences;
 use super::fields::{Entry, Fields, Parsed};
+use super::networks::Attachment;
 use super::secrets::Declared;
 use super::template::{OWN, is_in_names};
 use super::{compose_keys, granted_files, mounts, server_images};
@@ -27,8 +28,8 @@ const NAME_MAX: usize = 34;
 pub(super) struct Images {
     directory: Option<PathBuf>,
     store: OnceCell<Store>,
-    /// The other hostnames of each service.
-    aliases: RefCell<BTreeMap<String, Vec<String>>>,
+    /// By the name of each service in `system.toml`, even if the test replaces it.
+    attachments: RefCell<BTreeMap<String, Attachment>>,
     /// What may be secret, as far as it is known without the programs.
     declared: RefCell<Declared>,
 }
@@ -38,6 +39,7 @@ pub(super) struct ComposeService {
     /// Its name in `system.toml`.
     pub(super) name: String,
     pub(super) container: Container,
+    pub(super) attachment: Attachment,
     pub(super) copies: u16,
     pub(super) is_task: bool,
     pub(super) dependencies: Vec<String>,
@@ -56,8 +58,8 @@ impl Images {
         self.declared.borrow().clone()
     }
 
-    pub(super) fn aliases(&self, machine: &str) -> Vec<String> {
-        self.aliases.borrow().get(machine).cloned().unwrap_or_default()
+    pub(super) fn attachment(&self, machine: &str) -> Option<Attachment> {
+        self.attachments.borrow().get(machine).cloned()
     }
 
     pub(super) fn directory(&self) -> &Path {
@@ -78,9 +80,8 @@ impl Images {
         let mut services = Vec::new();
         for (original, service) in &project.services {
             let name = machine_name(original);
-            let mut aliases = project.aliases(original);
-            aliases.extend((name != *original).then(|| original.clone()));
-            self.aliases.borrow_mut().insert(name.clone(), aliases);
+            let attachment = Attachment::of_service(&project, original);
+            self.attachments.borrow_mut().insert(name.clone(), attachment.clone());
             let copies = service.deploy.replicas.or(service.scale).unwrap_or(1);
             if is_replaced(&name) || copies == 0 || service.provider.is_some() {
                 continue;
@@ -104,6 +105,7 @@ impl Images {
                     .map(|it| machine_name(it))
                     .collect(),
                 name,
+                attachment,
                 copies,
             });
         }

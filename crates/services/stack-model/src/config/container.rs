@@ -9,8 +9,10 @@ use anyhow::Result;
 use splitbrain_core::SharedSort;
 use splitbrain_images::Image;
 use splitbrain_images::compose::{self, Service};
+use splitbrain_machine::confinement::Confinement;
 use splitbrain_machine::container::{HealthCheck, Initial, Mount, Root, Source, User, VOLUMES};
 
+use super::confinement;
 use crate::time::SECOND;
 
 /// Where splitbrain's own commands, and those with an `in` key, find the project.
@@ -35,6 +37,7 @@ pub struct Container {
     pub variables: BTreeMap<String, String>,
     pub directory: PathBuf,
     pub user: User,
+    pub confinement: Confinement,
     pub mounts: Vec<Mount>,
     pub stop_signal: String,
     pub grace_period: Option<u64>,
@@ -56,7 +59,7 @@ pub(super) struct Definition {
 impl fmt::Debug for Container {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { image, words, variables, directory, user, mounts, .. } = self;
-        let process = (&self.stop_signal, self.grace_period, &self.health_check);
+        let process = (&self.confinement, &self.stop_signal, self.grace_period, &self.health_check);
         (&image.stable_path, words, variables, directory, user, mounts, process).fmt(f)
     }
 }
@@ -74,16 +77,23 @@ impl Container {
         let mut variables =
             BTreeMap::from_iter(inherited.map(|(name, value)| (name.into(), value.into())));
         for (name, value) in &service.environment {
-            variables.extend(value.clone().map(|value| (name.clone(), value)));
+            match value {
+                Some(value) => _ = variables.insert(name.clone(), value.clone()),
+                // Docker's runtime sets this one again.
+                None if name == "HOME" => _ = variables.insert(name.clone(), account.home.clone()),
+                None => _ = variables.remove(name),
+            }
         }
         let entrypoint = service.entrypoint.as_ref().or(config.entrypoint.as_ref());
         let default_command = config.cmd.as_ref().filter(|_| service.entrypoint.is_none());
         let command = service.command.as_ref().or(default_command);
         let directory = choose(&service.working_dir, &config.working_dir).unwrap_or_default();
+        let directory = Path::new("/").join(directory);
         let mut container = Self {
             words: entrypoint.into_iter().chain(command).flatten().cloned().collect(),
             variables,
-            directory: Path::new("/").join(directory),
+            confinement: confinement::of_service(service, image, &directory)?,
+            directory,
             user: User { uid: account.uid, gid: account.gid },
             mounts: definition.mounts.clone(),
             stop_signal: signal_name(choose(&service.stop_signal, &config.stop_signal)),
@@ -100,7 +110,12 @@ impl Container {
 
     pub fn root(&self) -> Root {
         let Image { root, stable_path, .. } = &*self.image;
-        Root { image: root.clone(), stable_path: stable_path.clone(), mounts: self.mounts.clone() }
+        Root {
+            image: root.clone(),
+            stable_path: stable_path.clone(),
+            mounts: self.mounts.clone(),
+            confinement: self.confinement.clone(),
+        }
     }
 
     /// The names of the volumes that it can change.
@@ -162,8 +177,13 @@ impl Container {
             directories.shared_sort_by_key(|directory| !directory.contains("/postgresql/"));
             *path = directories.join(":");
         });
-        let tools =
-            Self { variables, mounts: Vec::new(), directory: PROJECT.into(), ..self.clone() };
+        let tools = Self {
+            variables,
+            mounts: Vec::new(),
+            directory: PROJECT.into(),
+            confinement: Confinement::default(),
+            ..self.clone()
+        };
         tools.with_project(project)
     }
 

@@ -9,6 +9,7 @@ use super::container::Container;
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::login::{self, Login};
 use super::model::{Command, Program, Role, System};
+use super::networks::{Attachment, Standing};
 use super::presets::{PRESETS, Preset};
 use super::programs::{add, add_copies, dependencies, fault_kinds, plain};
 use super::template::Own;
@@ -62,9 +63,16 @@ pub(super) fn read(
 
 /// Does what has to wait until all programs are known.
 pub(super) fn finish(system: &mut System, images: &Images) {
-    // A stub or a host program takes over the hostnames of the service that it replaces.
-    for program in &mut system.programs {
-        program.aliases = images.aliases(&program.name);
+    for program in system.programs.iter_mut().filter(|program| program.attachment.is_none()) {
+        // A stub or a host program takes over the hostnames of the service that it replaces.
+        let replaced = images.attachment(&program.name);
+        let replaced =
+            replaced.map(|service| Attachment { standing: Standing::Replacement, ..service });
+
+        let visited =
+            program.container.as_ref().and_then(|it| images.attachment(&it.definition.name));
+        let visited = visited.map(|service| Attachment { standing: Standing::Guest, ..service });
+        program.attachment = replaced.or(visited);
     }
     if system.has_containers() {
         system.gaps.extend(mounts::shared(system));
@@ -82,8 +90,8 @@ pub(super) fn add_service(
     let own = machines.get(&service.name);
     let entry = own.unwrap_or(fallback);
     let fields = own.map(Entry::program).transpose()?.unwrap_or_default();
-    let uses_host_network =
-        service.container.definition.service.network_mode.as_deref() == Some("host");
+    let settings = &service.container.definition.service;
+    let keeps_stdin_open = settings.stdin_open || settings.tty;
     let mut program = in_container(system, entry, &fields, service.container)?;
     let is_needed = |other: &Program| {
         let is_server_first = other.preset.is_some() && program.preset.is_none();
@@ -94,7 +102,8 @@ pub(super) fn add_service(
     let needed = Vec::from_iter(needed.map(|(id, _)| id).filter(|id| !program.needs.contains(id)));
     program.needs.extend(needed);
     program.dependents = service.dependents;
-    program.publish = program.publish.or(program.port.filter(|_| uses_host_network));
+    program.attachment = Some(service.attachment);
+    program.keeps_stdin_open = keeps_stdin_open;
     if service.is_task {
         program.role = Role::Setup;
     }

@@ -15,6 +15,7 @@ use super::container::Container;
 use super::context::Context;
 use super::differences::Differences;
 use super::login::Login;
+use super::networks::{Attachment, Standing};
 use super::presets::Preset;
 use super::races::Races;
 use super::source::Source;
@@ -92,8 +93,10 @@ pub struct Program {
     /// The kind of server that it is. Without a container, this also says how to start it.
     pub preset: Option<&'static Preset>,
     pub container: Option<Container>,
-    /// Its other hostnames.
-    pub aliases: Vec<String>,
+    /// Its place in the networks of the Compose file.
+    pub attachment: Option<Attachment>,
+    /// Whether its own command never gets to the end of its input.
+    pub keeps_stdin_open: bool,
     /// The Compose services that wait for this one, directly or not.
     pub dependents: Vec<String>,
     pub login: Login,
@@ -290,6 +293,13 @@ impl System {
 
     pub fn name(&self, host: HostId) -> &str {
         &self.hosts[host].name
+    }
+
+    /// The name that a host has for itself.
+    pub fn hostname(&self, host: HostId) -> &str {
+        let attachment = self.program(host).attachment.as_ref();
+        let service = attachment.filter(|attachment| attachment.standing == Standing::Service);
+        service.and_then(|service| service.hostname.as_deref()).unwrap_or(self.name(host))
     }
 
     pub fn role(&self, host: HostId) -> Role {

@@ -102,6 +102,11 @@ pub trait Backend {
         None
     }
 
+    /// Who gets a connection to a target. Another host may share its addresses and have the port.
+    fn listener(&self, _connection: ConnectionId, to: Target) -> Target {
+        to
+    }
+
     /// The port that a connection's caller asked for, if it had a choice.
     fn dialed_port(&self, _connection: ConnectionId) -> Option<u16> {
         None

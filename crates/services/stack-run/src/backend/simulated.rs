@@ -1,6 +1,6 @@
 //! The backend of `splitbrain sim`: each host is a simulated machine.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
@@ -22,6 +22,7 @@ use super::containers::{self, Volumes};
 use super::disks::Disks;
 use super::doze::Doze;
 use super::interface::{Backend, Event, FileAccess, HookEvent, Launch, Signal, TimeSlice};
+use super::networks::{self, Viewpoint};
 use super::observations::Observations;
 use super::{preset_disk, standalone};
 use crate::backend::hooks::Terminal;
@@ -60,6 +61,8 @@ struct Host {
     acks: Vec<wire::Ack>,
     /// The first port that it listened on, other than the expected one.
     other_port: Option<u16>,
+    /// All the ports that it has listened on.
+    ports: BTreeSet<u16>,
     health_error: Option<String>,
     is_observed: bool,
     /// If it is observed, the connection that each thread last read a call from.
@@ -130,31 +133,17 @@ impl<'a> Simulated<'a> {
         u16::try_from(position).expect("a system has few hosts")
     }
 
-    fn forwards(&self, host: HostId) -> Vec<(u16, SocketAddrV4)> {
-        let others = self.system.programs.iter().filter(|it| !it.hosts.contains(&host));
-        others
-            .filter_map(|it| {
-                Some((it.publish?, self.address(Some(host), self.system.target(&it.name)?)))
-            })
-            .collect()
-    }
-
     fn timer_slack(&self, host: HostId) -> Option<u64> {
         let slack_ms = self.system.program(host).preset?.timer_slack_ms?;
         Some(slack_ms * MS)
     }
 
-    /// The further hostnames of stubs and containers.
+    /// The further hostnames of stubs.
     fn aliases(&self) -> Vec<(u16, String)> {
         let mut aliases = Vec::new();
         for (host, stub) in self.system.stubs() {
             let position = self.position(Target::Host(host));
             aliases.extend(stub.hostnames.iter().map(|name| (position, name.clone())));
-        }
-        for program in &self.system.programs {
-            let Some(target) = self.system.target(&program.name) else { continue };
-            let free = program.aliases.iter().filter(|name| self.system.target(name).is_none());
-            aliases.extend(free.map(|name| (self.position(target), name.clone())));
         }
         aliases
     }
@@ -182,8 +171,11 @@ impl<'a> Simulated<'a> {
         let is_known = self.disks.is_complete && self.system.program(host).preset.is_some();
         let is_observed = self.hosts[host].is_observed;
         let files = is_observed.then(|| self.disks.observed(host));
+        let position = &|target| self.position(target);
+        let network = Viewpoint { system: self.system, host, position };
         Setup {
             aliases: self.aliases(),
+            view: network.view(),
             roots: containers::roots(self.system, host),
             volumes: Some(self.disks.volumes()),
             root_certificate: root.map(String::from),
@@ -192,7 +184,7 @@ impl<'a> Simulated<'a> {
             reports_time_slices: is_observed,
             files: files.or(self.disks.first(self.system, host)).map(|it| it.display().to_string()),
             is_server: true,
-            forwards: self.forwards(host),
+            forwards: network.forwards(),
             stalls: self.stalls,
             paths,
             date: self.system.date.map(u64::from),
@@ -293,6 +285,9 @@ impl<'a> Simulated<'a> {
         self.hosts[host].awaits_input = report.awaits_input;
         let has_ended = report.effects.iter().any(|it| matches!(it, MachineEvent::Ended(..)));
         for effect in report.effects {
+            if let MachineEvent::Listens(port) = effect {
+                self.hosts[host].ports.insert(port);
+            }
             let event = self.event(host, effect);
             self.events.extend(event);
         }
@@ -622,6 +617,18 @@ impl Backend for Simulated<'_> {
 
     fn health_error(&self, host: HostId) -> Option<String> {
         self.hosts[host].health_error.clone()
+    }
+
+    fn listener(&self, connection: ConnectionId, to: Target) -> Target {
+        let Target::Host(dialed) = to else { return to };
+        let Connection { hosts, port, .. } = self.connections[connection];
+
+        // A machine handles the connections to itself.
+        let has_port = |host: &HostId| {
+            Some(*host) != hosts[Side::Caller] && self.hosts[*host].ports.contains(&port)
+        };
+        let mut candidates = [dialed].into_iter().chain(networks::neighbors(self.system, dialed));
+        candidates.find(has_port).map_or(to, Target::Host)
     }
 
     fn dialed_port(&self, connection: ConnectionId) -> Option<u16> {

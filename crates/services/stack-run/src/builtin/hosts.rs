@@ -369,6 +369,10 @@ impl Backend for BuiltinHosts<'_> {
         self.inner.health_error(host)
     }
 
+    fn listener(&self, connection: ConnectionId, to: Target) -> Target {
+        self.inner.listener(connection, to)
+    }
+
     fn other_port(&self, host: HostId) -> Option<u16> {
         self.inner.other_port(host)
     }

@@ -70,6 +70,11 @@ pub(super) fn make_read_only(target: &Path) -> Result<()> {
     remount(target, MsFlags::MS_RDONLY)
 }
 
+/// The mounts inside the current root stay as they are.
+pub(crate) fn make_root_read_only() -> Result<()> {
+    remount(Path::new("/"), MsFlags::MS_RDONLY)
+}
+
 /// A read-only mount does not stop writes to a device.
 pub(super) fn disable_device(device: &Path) -> Result<()> {
     bind(device, device)?;

@@ -199,7 +199,7 @@ impl Roots {
         }
         bind(&of_host(DISK), &empty_directory(Path::new(DISK))?)?;
         fs::create_dir_all("/etc")?;
-        let hostname = ("/etc/hostname", format!("{}\n", setup.name()));
+        let hostname = ("/etc/hostname", format!("{}\n", setup.hostname()));
         for (path, contents) in namespaces::resolver_files(setup).into_iter().chain([hostname]) {
             replace_file(Path::new(path), &mut contents.as_bytes(), setup)?;
         }

@@ -15,37 +15,60 @@ const NAME_ERROR: u16 = 3;
 const QUESTION_NAME: u16 = 0xc00c;
 /// The same as in Docker's name server.
 const TTL_SECONDS: u16 = 600;
+/// With any name, this many addresses fit into a response of 512 bytes.
+const RECORDS_MAX: usize = 15;
 
 pub(crate) const PORT: u16 = 53;
 
 /// Returns `None` if the query is malformed, or if only a real name server could respond to it.
-pub(crate) fn respond(query: &[u8], hosts: &[(String, Ipv4Addr)]) -> Option<Vec<u8>> {
+/// As in Docker, the order of a name's addresses varies: `first_of` chooses among that many.
+pub(crate) fn respond(
+    query: &[u8],
+    hosts: &[(String, Ipv4Addr)],
+    first_of: impl FnOnce(usize) -> usize,
+) -> Option<Vec<u8>> {
     let (name, length) = read_name(query)?;
     let name = name.to_ascii_lowercase();
     let question = query.get(HEADER_SIZE..HEADER_SIZE + length + 4)?;
     let kind = u16::from_be_bytes([question[length], question[length + 1]]);
-    let record = hosts.iter().find_map(|(host, ip)| {
-        let [a, b, c, d] = ip.octets();
-        if name == format!("{d}.{c}.{b}.{a}.in-addr.arpa") {
-            return Some((TYPE_PTR, encode_name(host)?));
-        }
-        host.eq_ignore_ascii_case(&name).then(|| (TYPE_A, vec![a, b, c, d]))
-    });
-    let code = match record {
+
+    let mut records = records_for(&name, hosts);
+    let code = match records.first() {
         Some(_) => 0,
         // Servers look up their own and their clients' addresses, and don't expect a name.
         None if name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa") => NAME_ERROR,
         None => return None,
     };
-    let record = record.filter(|it| kind == it.0 || kind == TYPE_ANY);
-    let header = [RESPONSE | code, 1, record.is_some().into(), 0, 0].map(u16::to_be_bytes);
+
+    records.retain(|(own_kind, _)| kind == *own_kind || kind == TYPE_ANY);
+    if records.len() > 1 {
+        let first = first_of(records.len());
+        records.rotate_left(first);
+        records.truncate(RECORDS_MAX);
+    }
+
+    let header = [RESPONSE | code, 1, records.len().try_into().ok()?, 0, 0].map(u16::to_be_bytes);
     let mut response = [&query[..2], header.as_flattened(), question].concat();
-    if let Some((kind, data)) = record {
+    for (kind, data) in records {
         let size = u16::try_from(data.len()).ok()?;
         let fields = [QUESTION_NAME, kind, CLASS_INTERNET, 0, TTL_SECONDS, size];
         response.extend(fields.into_iter().flat_map(u16::to_be_bytes).chain(data));
     }
     Some(response)
+}
+
+/// The type and data of each record. An address has only its first name.
+fn records_for(name: &str, hosts: &[(String, Ipv4Addr)]) -> Vec<(u16, Vec<u8>)> {
+    let is_reverse = |ip: Ipv4Addr| {
+        let [a, b, c, d] = ip.octets();
+        name == format!("{d}.{c}.{b}.{a}.in-addr.arpa")
+    };
+    if let Some((host, _)) = hosts.iter().find(|(_, ip)| is_reverse(*ip)) {
+        return Vec::from_iter(encode_name(host).map(|data| (TYPE_PTR, data)));
+    }
+
+    let matching = hosts.iter().filter(|(host, _)| host.eq_ignore_ascii_case(name));
+    matching.map(|(_, ip)| (TYPE_A, ip.octets().into())).collect()
 }
 
 pub(crate) fn queried_name(query: &[u8]) -> Option<String> {
@@ -88,8 +111,9 @@ mod tests {
     #[test]
     fn only_an_intact_question_gets_an_address() {
         let hosts = [("db".into(), Ipv4Addr::new(10, 0, 0, 2))];
-        let resolves =
-            |query: &[u8]| respond(query, &hosts).is_some_and(|it| it.ends_with(&[10, 0, 0, 2]));
+        let resolves = |query: &[u8]| {
+            respond(query, &hosts, |_| 0).is_some_and(|it| it.ends_with(&[10, 0, 0, 2]))
+        };
         let query = *b"id\x01\0\0\x01\0\0\0\0\0\0\x02Db\0\0\x01\0\x01";
         assert!((0..query.len()).all(|length| !resolves(&query[..length])));
         for (index, byte) in (12..16).flat_map(|index| (0..=255).map(move |it| (index, it))) {

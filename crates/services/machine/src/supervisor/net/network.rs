@@ -19,6 +19,7 @@ use super::table::SocketTable;
 use super::tcp::{Connection, Failure, State};
 use super::unix;
 use crate::hooks::ConnectionKey;
+use crate::network_view::{GATEWAY, NetworkView};
 use crate::supervisor::abi::int;
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::{Descriptor, readiness};
@@ -35,6 +36,12 @@ pub(crate) struct Network {
     reachable: usize,
     /// See [`Setup::forwards`].
     forwards: BTreeMap<u16, SocketAddrV4>,
+    /// See [`NetworkView`] for these three.
+    unreachable: BTreeSet<u16>,
+    neighbors: Vec<u16>,
+    published: BTreeMap<u16, SocketAddrV4>,
+    /// The ports that its programs have listened on since they started.
+    listened: BTreeSet<u16>,
     sockets: SocketTable,
     endpoints: BTreeMap<SocketId, Endpoint>,
     by_route: BTreeMap<Route, SocketId>,
@@ -73,11 +80,18 @@ impl Network {
         let hub = unix::socket()?;
         net::bind(&hub, &unix::name("hub"))?;
         net::listen(&hub, BACKLOG)?;
+
+        let whole_network = NetworkView::default();
+        let view = setup.view.as_ref().unwrap_or(&whole_network);
         Ok(Self {
             machine: setup.me,
             now: 0,
             reachable: if setup.is_server { setup.names.len() } else { 0 },
             forwards: setup.forwards.iter().copied().collect(),
+            unreachable: view.unreachable.clone(),
+            neighbors: view.neighbors.clone(),
+            published: view.published.iter().copied().collect(),
+            listened: BTreeSet::new(),
             sockets: SocketTable::default(),
             endpoints: BTreeMap::new(),
             by_route: BTreeMap::new(),
@@ -223,18 +237,16 @@ impl Network {
             self.bind(id, fd, address)?;
         }
         net::listen(fd, BACKLOG)?;
-        Ok(self.socket(id).local.port())
+
+        let port = self.socket(id).local.port();
+        self.listened.insert(port);
+        Ok(port)
     }
 
-    /// Starts the handshake. Fails with `ENETUNREACH` if no machine has the address.
+    /// Starts the handshake. Fails with `ENETUNREACH` if no machine has the address, and with
+    /// `EHOSTUNREACH` if that machine is on another network.
     pub(crate) fn connect(&mut self, id: SocketId, fd: &OwnedFd, to: SocketAddrV4) -> Result<()> {
-        let to = *self.forwards.get(&to.port()).filter(|_| self.is_local(*to.ip())).unwrap_or(&to);
-        let mut machines = (0..).take(self.reachable);
-        let (peer, source) = match machines.find(|machine| wire::address(*machine) == *to.ip()) {
-            Some(machine) => (machine, self.address()),
-            None if self.is_local(*to.ip()) => (self.machine, Ipv4Addr::LOCALHOST),
-            None => return Err(Errno::NETUNREACH),
-        };
+        let (peer, to, source) = self.destination(to)?;
         net::connect(fd, &unix::name("hub"))?;
         let bridge = Bridge::connecting(net::accept_with(&self.hub, unix::FLAGS)?, fd)?;
         let port = match self.socket(id).local.port() {
@@ -303,6 +315,7 @@ impl Network {
             self.settle(id);
         }
         self.sockets.clear();
+        self.listened.clear();
         self.drain_outbox(effects)
     }
 
@@ -324,6 +337,31 @@ impl Network {
             }
         }
         Ok(())
+    }
+
+    /// The machine that gets a connection, the address that it goes to, and the one it comes from.
+    fn destination(&self, dialed: SocketAddrV4) -> Result<(u16, SocketAddrV4, Ipv4Addr)> {
+        let forward = match *dialed.ip() {
+            ip if ip == GATEWAY => self.published.get(&dialed.port()),
+            ip if self.is_local(ip) => self.forwards.get(&dialed.port()),
+            _ => None,
+        };
+        let to = *forward.unwrap_or(&dialed);
+
+        let mut machines = (0..).take(self.reachable);
+        let (peer, source) = match machines.find(|machine| wire::address(*machine) == *to.ip()) {
+            Some(machine) if forward.is_none() && self.unreachable.contains(&machine) => {
+                return Err(Errno::HOSTUNREACH);
+            }
+            Some(machine) => (machine, self.address()),
+            None if self.is_local(*to.ip()) => (self.machine, Ipv4Addr::LOCALHOST),
+            None => return Err(Errno::NETUNREACH),
+        };
+
+        // The simulator knows which of the neighbors listens on the port.
+        let is_elsewhere = peer == self.machine && !self.listened.contains(&to.port());
+        let neighbor = self.neighbors.first().filter(|_| is_elsewhere);
+        Ok((neighbor.copied().unwrap_or(peer), to, source))
     }
 
     fn on_segment(&mut self, peer: u16, segment: Segment) -> Result<()> {
@@ -352,7 +390,8 @@ impl Network {
             Some(Family::Ipv6) => [Family::Ipv6, Family::Ipv4],
             _ => [Family::Ipv4, Family::Ipv6],
         };
-        let [ip, peer_ip] = match requested == self.address() {
+        let is_neighbor = self.neighbors.contains(&route.peer);
+        let [ip, peer_ip] = match requested == self.address() && !is_neighbor {
             true => [requested, wire::address(route.peer)],
             false => [Ipv4Addr::LOCALHOST; 2],
         };

@@ -10,11 +10,16 @@ use super::family::Family;
 use super::ports::Ports;
 use super::unix;
 use crate::supervisor::descriptor::Descriptor;
+use crate::wire::Setup;
 
 #[derive(Default)]
 pub(crate) struct Services {
     /// The name server's records.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
+    /// The names that only other machines can resolve.
+    pub(crate) hidden_names: BTreeSet<String>,
+    /// The part of the machine's name that follows its hostname.
+    pub(crate) domain: Option<String>,
     by_inode: BTreeMap<u64, Service>,
     netlink_sockets: u32,
     udp_sockets: u64,
@@ -37,8 +42,20 @@ pub(crate) struct UdpSocket {
 }
 
 impl Services {
-    pub(crate) fn new(hosts: Vec<(String, Ipv4Addr)>) -> Self {
-        Self { hosts, ..Self::default() }
+    pub(crate) fn new(setup: &Setup) -> Self {
+        let view = setup.view.as_ref();
+        Self {
+            hosts: setup.hosts(),
+            hidden_names: view.map(|view| view.hidden_names.clone()).unwrap_or_default(),
+            domain: view.and_then(|view| view.domain.clone()),
+            ..Self::default()
+        }
+    }
+
+    /// Whether an address is one of several that some name has.
+    pub(crate) fn is_one_of_several(&self, ip: Ipv4Addr) -> bool {
+        let mut names = self.hosts.iter().filter(|(_, address)| *address == ip);
+        names.any(|(name, _)| self.hosts.iter().any(|other| other.0 == *name && other.1 != ip))
     }
 
     pub(crate) fn udp(&self, file: &Descriptor) -> Option<UdpSocket> {

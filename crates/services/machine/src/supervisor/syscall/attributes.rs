@@ -8,6 +8,7 @@ use rustix::io::Errno;
 
 use super::handler::{Outcome, Result};
 use super::paths::{self, PathArg};
+use super::users;
 use crate::supervisor::abi::{Timespec, Timeval, int};
 use crate::supervisor::fs::Touch;
 use crate::supervisor::kernel::Kernel;
@@ -24,13 +25,18 @@ pub(super) enum Subject {
     Relative(u64),
 }
 
-/// In a container, any change of owner succeeds if the file exists.
+/// In a container, any change of owner succeeds if the file exists and `CHOWN` is not dropped.
 pub(super) fn chown(kernel: &mut Kernel, call: &Call, subject: Subject) -> Result {
     if kernel.roots.current().is_none() {
         return change(kernel, call, subject);
     }
-    let file = look_up(call, subject)?.map_err(|error| Errno::from_io_error(&error));
-    file.map(|_| Outcome::SUCCESS).map_err(|errno| errno.unwrap_or(Errno::IO).into())
+    look_up(call, subject)?.map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))?;
+
+    let user_argument = if matches!(subject, Subject::Relative(_)) { 2 } else { 1 };
+    if !users::may_change_owner(kernel, call, user_argument) {
+        return Err(Errno::PERM.into());
+    }
+    Ok(Outcome::SUCCESS)
 }
 
 pub(super) fn change(kernel: &mut Kernel, call: &Call, subject: Subject) -> Result {

@@ -75,6 +75,11 @@ fn start_handshake(
     kernel.network.socket(id).family = family;
     match kernel.network.at(kernel.clock).connect(id, &file.fd, to) {
         Err(Errno::NETUNREACH) => return refuse(kernel, call, &to.to_string(), Errno::NETUNREACH),
+        Err(Errno::HOSTUNREACH) => {
+            pace_failure(kernel, call);
+            let what = format!("a connection to {to}, which is on another network");
+            return Err(kernel.effects.deny(&what, Errno::HOSTUNREACH).into());
+        }
         result => result?,
     }
     kernel.flush()?;

@@ -31,10 +31,11 @@ const CPU: &str = if cfg!(target_arch = "x86_64") {
 
 pub(super) fn uname(kernel: &mut Kernel, call: &mut Call) -> Result {
     if kernel.threads.execute(call)? == 0 {
+        let own_domain = kernel.services.domain.as_deref().unwrap_or("(none)");
         call.memory.update(call.args[0], |[_, _, release, version, _, domain]: &mut Utsname| {
             *release = padded(RELEASE);
             *version = padded(VERSION);
-            *domain = padded("(none)");
+            *domain = padded(own_domain);
         })?;
     }
     Ok(Outcome::Continue)

@@ -173,7 +173,7 @@ const USERS: &[Syscall] = &[
     handle(sys![setresgid], "ddd", |k, c| users::set_all(k, c, Group)).in_containers(),
     handle(sys![setfsuid], "d", |k, c| users::get_effective(k, c, User)).in_containers(),
     handle(sys![setfsgid], "d", |k, c| users::get_effective(k, c, Group)).in_containers(),
-    row(sys![setgroups], "dx", Ignore).in_containers(),
+    handle(sys![setgroups], "dx", users::setgroups).in_containers(),
 ];
 
 const SIGNALS: &[Syscall] = &[

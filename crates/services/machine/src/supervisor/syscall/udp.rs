@@ -9,6 +9,7 @@ use rustix::net::SendFlags;
 use super::addresses::{bind_address, ip_address, ipv4_address};
 use super::blocking::pace_failure;
 use super::handler::{Outcome, Result};
+use crate::supervisor::abi::size;
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::{Family, Service, UdpSocket, dns};
@@ -42,7 +43,8 @@ pub(super) fn connect(
     // `getaddrinfo` connects to addresses only to sort them, and puts the reachable ones first.
     // As on a real host, 0.0.0.0 must come before `::`.
     if to.port() != dns::PORT && to.ip().to_canonical() != Ipv4Addr::UNSPECIFIED {
-        if !equivalent.is_some_and(|(_, to)| kernel.network.is_local(*to.ip())) {
+        let is_sorted = |ip| kernel.network.is_local(ip) || kernel.services.is_one_of_several(ip);
+        if !equivalent.is_some_and(|(_, to)| is_sorted(*to.ip())) {
             warn(kernel, to);
         }
         return Err(Errno::NETUNREACH.into());
@@ -72,7 +74,9 @@ pub(super) fn send(
         warn(kernel, to);
         return Err(Errno::NETUNREACH.into());
     }
-    let Some(response) = dns::respond(message, &kernel.services.hosts) else {
+    let entropy = &mut kernel.entropy;
+    let first_of = |count: usize| size(entropy.below(count as u64));
+    let Some(response) = dns::respond(message, &kernel.services.hosts, first_of) else {
         return reject_query(kernel, call, message);
     };
     kernel.services.set(file, Service::Udp(UdpSocket { name_server: Some(to), ..socket }));
@@ -86,9 +90,13 @@ pub(super) fn send(
 fn reject_query(kernel: &mut Kernel, call: &Call, query: &[u8]) -> Result {
     let name = dns::queried_name(query).unwrap_or_else(|| "an invalid name".into());
     let lookup = format!("a DNS lookup of {name}");
-    kernel
-        .effects
-        .warn(format!("{lookup} failed because only simulated hostnames can be resolved"));
+    let why = if kernel.services.hidden_names.contains(&name.to_lowercase()) {
+        "no service has that name on a network of this one"
+    } else {
+        "only simulated hostnames can be resolved"
+    };
+
+    kernel.effects.warn(format!("{lookup} failed because {why}"));
     pace_failure(kernel, call);
     Err(kernel.effects.deny(&lookup, Errno::CONNREFUSED).into())
 }

@@ -7,6 +7,7 @@
 use rustix::io::Errno;
 
 use super::handler::{Outcome, Result};
+use crate::confinement::Capability;
 use crate::supervisor::abi::{Ucred, int};
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::tracee::{Call, Credentials, Ids, Tid};
@@ -38,20 +39,50 @@ pub(super) fn get_all(kernel: &Kernel, call: &Call, kind: Kind) -> Result {
     Ok(Outcome::SUCCESS)
 }
 
-/// The only supplementary group is the effective one.
+/// The supplementary groups are the effective one, and those that the container adds.
 pub(super) fn getgroups(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [capacity, list, ..] = call.args;
-    if int(capacity) > 0 {
-        call.memory.store(list, &ids(kernel, call, Kind::Group)?.effective)?;
+    let own = credentials(kernel, call.tid).ok_or(Errno::SRCH)?;
+    let added = added_groups(kernel, own).iter().filter(|id| **id != own.group.effective);
+    let groups = Vec::from_iter([&own.group.effective].into_iter().chain(added));
+
+    if int(capacity) != 0 {
+        if !usize::try_from(int(capacity)).is_ok_and(|room| room >= groups.len()) {
+            return Err(Errno::INVAL.into());
+        }
+        call.memory.write(list, &Vec::from_iter(groups.iter().flat_map(|id| id.to_ne_bytes())))?;
     }
-    Ok(Outcome::count(1))
+    Ok(Outcome::count(groups.len()))
+}
+
+/// The new groups would only matter to file permissions, so this just ends the added ones.
+pub(super) fn setgroups(kernel: &mut Kernel, call: &mut Call) -> Result {
+    if is_dropped(kernel, Capability::SetGid) {
+        return Err(Errno::PERM.into());
+    }
+
+    let thread = kernel.threads.all.get_mut(&call.tid);
+    let credentials = thread.and_then(|thread| thread.credentials.as_mut()).ok_or(Errno::SRCH)?;
+    credentials.has_added_groups = false;
+    Ok(Outcome::SUCCESS)
+}
+
+/// Without the capability, a file can only be given to the caller itself. `first` is the index of
+/// the argument with the user, which the group follows.
+pub(super) fn may_change_owner(kernel: &Kernel, call: &Call, first: usize) -> bool {
+    let Some(own) = credentials(kernel, call.tid) else { return true };
+    let is_own_group = |id| id == own.group.effective || added_groups(kernel, own).contains(&id);
+    let keeps_user = argument(call, first).is_none_or(|id| id == own.user.effective);
+    let keeps_group = argument(call, first + 1).is_none_or(is_own_group);
+
+    keeps_user && keeps_group || !is_dropped(kernel, Capability::Chown)
 }
 
 /// Databases trust a local user by the result of `SO_PEERCRED`.
 pub(super) fn peer_credentials(kernel: &mut Kernel, call: &Call, buffer: u64) -> Result {
     if kernel.threads.execute(call)? == 0 {
         call.memory.update(buffer, |peer: &mut Ucred| {
-            if let Some(Credentials { user, group }) = credentials(kernel, peer.pid) {
+            if let Some(Credentials { user, group, .. }) = credentials(kernel, peer.pid) {
                 peer.uid = user.effective;
                 peer.gid = group.effective;
             }
@@ -87,6 +118,11 @@ fn change(kernel: &mut Kernel, call: &Call, kind: Kind, wanted: [Option<u32>; 3]
     let is_own = |id: &u32| [old.real, old.effective, old.saved].contains(id);
     // setpriv keeps root's capabilities while it changes the user, and changes the group last.
     let has_capability = is_root || old.real == 0 && matches!(kind, Kind::Group);
+    let needed = match kind {
+        Kind::User => Capability::SetUid,
+        Kind::Group => Capability::SetGid,
+    };
+    let has_capability = has_capability && !is_dropped(kernel, needed);
     if !has_capability && !wanted.iter().flatten().all(is_own) {
         return Err(Errno::PERM.into());
     }
@@ -103,6 +139,15 @@ fn change(kernel: &mut Kernel, call: &Call, kind: Kind, wanted: [Option<u32>; 3]
         Kind::Group => credentials.group = new,
     }
     Ok(Outcome::SUCCESS)
+}
+
+fn is_dropped(kernel: &Kernel, capability: Capability) -> bool {
+    kernel.roots.current().is_some_and(|root| root.confinement.dropped.contains(&capability))
+}
+
+fn added_groups(kernel: &Kernel, credentials: Credentials) -> &[u32] {
+    let root = kernel.roots.current().filter(|_| credentials.has_added_groups);
+    root.map_or(&[], |root| &root.confinement.groups)
 }
 
 fn ids(kernel: &Kernel, call: &Call, kind: Kind) -> Result<Ids> {

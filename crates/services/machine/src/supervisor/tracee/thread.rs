@@ -76,6 +76,8 @@ pub(crate) enum JobChange {
 pub(crate) struct Credentials {
     pub(crate) user: Ids,
     pub(crate) group: Ids,
+    /// Whether it still has the further groups that its container started with.
+    pub(crate) has_added_groups: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -88,7 +90,7 @@ pub(crate) struct Ids {
 impl From<User> for Credentials {
     fn from(User { uid, gid }: User) -> Self {
         let [user, group] = [uid, gid].map(|id| Ids { real: id, effective: id, saved: id });
-        Self { user, group }
+        Self { user, group, has_added_groups: true }
     }
 }
 

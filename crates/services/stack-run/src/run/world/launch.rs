@@ -57,7 +57,7 @@ impl Launcher<'_> {
         let program = self.system.program(self.host);
         let context = changes.last().map_or(&program.context, |version| &version.context);
         let defaults = [
-            ("HOSTNAME", self.system.name(self.host)),
+            ("HOSTNAME", self.system.hostname(self.host)),
             ("PYTHONUNBUFFERED", "1"),
             // The program is not PID 1, and tini would warn about that.
             ("TINI_SUBREAPER", "1"),

@@ -58,7 +58,8 @@ impl World<'_> {
             Some(command) => launcher.launch(command, boots),
             None => launcher.launch_version(self.hosts[host].version, boots),
         };
-        launch.is_interactive = std::mem::take(&mut self.hosts[host].is_interactive);
+        launch.is_interactive = std::mem::take(&mut self.hosts[host].is_interactive)
+            || program.keeps_stdin_open && setup.is_none();
         if program.role == Role::Check && !launch.is_interactive {
             launch.stdin.clone_from(&self.client_output);
         }

@@ -37,6 +37,7 @@ impl World<'_> {
         if !self.hosts[from].is_running {
             return;
         }
+        let to = self.backend.listener(id, to);
         let named = self.system.program_of(to);
         if let Target::Host(to) = to
             && from != to

@@ -76,8 +76,8 @@ impl Settings {
             settings
                 .add(&format!("the machine {name}"), &(hosts, port, publish, protocol, balancer));
         }
-        let aliases = Vec::from_iter(system.programs.iter().flat_map(|program| &program.aliases));
-        settings.add(HOST_NAMES, &(&system.hosts, aliases));
+        let attachments = system.programs.iter().flat_map(|program| &program.attachment);
+        settings.add(HOST_NAMES, &(&system.hosts, Vec::from_iter(attachments)));
         settings.add("[env]", &system.env);
         settings.add("[regions]", &system.regions);
         settings.add("the date", &system.date);
