@@ -38,6 +38,7 @@ mod read;
 mod regions;
 mod replication;
 pub mod secrets;
+mod server_commands;
 mod server_images;
 mod shell;
 mod source;

@@ -137,6 +137,7 @@ pub(super) struct ImageConventions {
     pub(super) default_database: Option<String>,
     /// The variables to add if there is no password, because the image would not start.
     pub(super) without_password: BTreeMap<String, String>,
+    pub(super) password_hash: Option<PasswordHash>,
     /// The variables to remove, because they would keep splitbrain from logging in.
     pub(super) removed: Vec<String>,
     /// Words to put in front of the value of these variables.
@@ -149,6 +150,17 @@ pub(super) struct ImageConventions {
     /// The variable or option that moves the data directory.
     pub(super) data_variable: Option<String>,
     pub(super) data_option: Option<String>,
+}
+
+/// How splitbrain logs in if the image is only given the hash of the password.
+#[derive(Deserialize, PartialEq, Eq, Debug)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PasswordHash {
+    pub(super) variable: String,
+    /// An account without a password, and the init script that creates it.
+    pub(super) user: String,
+    pub(super) path: String,
+    pub(super) script: String,
 }
 
 fn template(text: &str) -> Template {

@@ -3,31 +3,33 @@
 //! The image's own entrypoint still starts the server. An image is recognized by the command that
 //! it runs by default, so derived and renamed images count too.
 
-use regex_lite::Regex;
-use splitbrain_machine::container::{Initial, Source};
+use splitbrain_machine::container::{Initial, Mount, Source};
 
 use super::container::Container;
 use super::fields::{Fields, Parsed};
 use super::login::{self, Login};
-use super::presets::{PRESETS, Preset};
+use super::presets::{ImageConventions, PRESETS, Preset};
+use super::server_commands;
 
 /// The preset for the server that a container runs. The same image may also run a mere client.
 pub(super) fn recognize(container: &Container) -> Option<&'static Preset> {
     let config = &container.image.config;
-    let default = config.cmd.iter().chain(&config.entrypoint).filter_map(|words| words.first());
-    let default = Vec::from_iter(default.map(|word| file_name(word)));
-    let runs_by_default = |name: &String| default.contains(&name.as_str());
-    let preset = PRESETS.iter().find(|preset| preset.image.commands.iter().any(runs_by_default))?;
+    let runs_by_default = |preset: &&Preset| {
+        let mut defaults = config.cmd.iter().chain(&config.entrypoint);
+        defaults.any(|words| ends_in_server(container, words, &preset.image.commands))
+    };
+    let preset = PRESETS.iter().find(runs_by_default)?;
+
     let service = &container.definition.service;
     let own = Vec::from_iter(service.entrypoint.iter().chain(&service.command).flatten().cloned());
     let is_configuration = |word: &String| word.starts_with('-') || word.ends_with(".conf");
     if service.entrypoint.is_none() && own.first().is_none_or(is_configuration) {
         return Some(preset);
     }
-    let names = preset.image.commands.join("|");
-    let start =
-        format!(r#"(^|[;&|\n]|-\w*c |exec |\.sh |gosu \S+ )[\s"']*(\S*/)?({names})([\s"']|$)"#);
-    Regex::new(&start).ok()?.is_match(&own.join(" ")).then_some(preset)
+
+    let entrypoint = config.entrypoint.iter().flatten().next().map(|path| file_name(path));
+    let text = with_scripts(container, &own);
+    server_commands::starts(&text, &preset.image.commands, entrypoint).then_some(preset)
 }
 
 /// Applies a machine's keys to its server's container, and returns the login for that server.
@@ -37,6 +39,8 @@ pub(super) fn configure(
     fields: &Fields<'_>,
 ) -> Parsed<Login> {
     let conventions = &preset.image;
+    ensure_settings_arrive(container, fields)?;
+
     let given = Login::read(&preset.title, &preset.login, fields)?;
     let names = [&conventions.user, &conventions.password, &conventions.database];
     let values = [&given.user, &given.password, &given.database];
@@ -67,9 +71,7 @@ pub(super) fn configure(
     let [user, password, database] =
         names.map(|names| names.iter().find_map(|name| variable(container, name)));
     let password = password.or_else(|| option(container, conventions.password_option.as_ref()?));
-    if password.is_none() {
-        container.variables.extend(conventions.without_password.clone());
-    }
+    let user = allow_login(container, conventions, password.is_some()).or(user);
     let data = conventions.data_variable.as_ref().and_then(|name| variable(container, name));
     if let Some(directory) = data.or_else(|| option(container, conventions.data_option.as_ref()?)) {
         let directory = container.directory.join(directory);
@@ -87,6 +89,54 @@ pub(super) fn configure(
     Ok(preset.login.complete(user, password, database))
 }
 
+/// An application's command may only wait for a server, or start one in the background.
+fn ends_in_server(container: &Container, words: &[String], servers: &[String]) -> bool {
+    if words.first().is_some_and(|first| servers.iter().any(|name| name == file_name(first))) {
+        return true;
+    }
+
+    let line = words.join(" ");
+    let last = line.trim_end().rsplit([';', '&', '\n']).next().unwrap_or_default();
+    servers.iter().any(|name| container.has_program(name))
+        && server_commands::starts(last, servers, None)
+}
+
+/// Settings become arguments of the server's command, which a shell may drop.
+fn ensure_settings_arrive(container: &Container, fields: &Fields<'_>) -> Parsed<()> {
+    let drops_arguments = container.words.windows(3).any(|words| {
+        let is_script = words[1].starts_with('-') && words[1].ends_with('c');
+        words[0].ends_with("sh") && is_script && !words[2].contains("$@")
+    });
+
+    match fields.get("settings").filter(|_| drops_arguments) {
+        Some(entry) => Err(entry.error("this server starts through a shell, so `settings` cannot reach it; put them in its command")),
+        None => Ok(()),
+    }
+}
+
+/// Makes sure that splitbrain can log in. Returns the user, if it needs one of its own.
+fn allow_login(
+    container: &mut Container,
+    conventions: &ImageConventions,
+    has_password: bool,
+) -> Option<String> {
+    let hash = conventions.password_hash.as_ref();
+    match hash.filter(|hash| variable(container, &hash.variable).is_some()) {
+        // The image rejects a hash next to a password.
+        Some(hash) if has_password => {
+            container.variables.retain(|name, _| !name.starts_with(&hash.variable));
+        }
+        Some(hash) => {
+            let (target, source) = (hash.path.clone().into(), Source::Text(hash.script.clone()));
+            container.mounts.push(Mount { target, source, is_read_only: true });
+            return Some(hash.user.clone());
+        }
+        None if has_password => {}
+        None => container.variables.extend(conventions.without_password.clone()),
+    }
+    None
+}
+
 /// The official images also take a value from the file that `NAME_FILE` names.
 fn variable(container: &Container, name: &str) -> Option<String> {
     let from_file = || {
@@ -98,13 +148,24 @@ fn variable(container: &Container, name: &str) -> Option<String> {
 
 /// The value of a command-line option, which may be part of a shell command.
 fn option(container: &Container, name: &str) -> Option<String> {
-    let after = |words: &[String]| words.iter().skip_while(|word| *word != name).nth(1).cloned();
-    let joined = container.words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
-    joined.map(String::from).or_else(|| after(&container.words)).or_else(|| {
-        let value = container.words.iter().find_map(|word| after(&shlex::split(word)?))?;
-        let variable = value.strip_prefix('$').map(|name| name.trim_matches(['{', '}']));
-        Some(variable.and_then(|name| container.variables.get(name)).unwrap_or(&value).clone())
+    let words = &container.words;
+    let joined = words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
+    let following = words.iter().skip_while(|word| *word != name).nth(1);
+
+    joined.map(String::from).or(following.cloned()).or_else(|| {
+        let read = |path: &str| container.mounted_text(&container.directory.join(path));
+        server_commands::option(&with_scripts(container, words), name, &container.variables, &read)
     })
+}
+
+/// A command line, followed by the shell scripts in it that are mounted into the container.
+fn with_scripts(container: &Container, words: &[String]) -> String {
+    let line = words.join(" ");
+    let paths = line.split_whitespace().map(|word| container.directory.join(word));
+    let scripts = paths.filter(|path| path.extension().is_some_and(|ending| ending == "sh"));
+
+    let texts = Vec::from_iter(scripts.filter_map(|path| container.mounted_text(&path)));
+    format!("{line}\n{}", texts.join("\n"))
 }
 
 fn file_name(path: &str) -> &str {
