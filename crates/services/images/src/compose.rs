@@ -49,6 +49,17 @@ pub struct Service {
     pub configs: Vec<FileReference>,
     pub healthcheck: Option<HealthCheck>,
     pub depends_on: BTreeMap<String, Dependency>,
+    pub restart: Option<String>,
+    pub init: bool,
+    pub pre_start: Vec<Hook>,
+    pub post_start: Vec<Hook>,
+    pub pre_stop: Vec<Hook>,
+    /// For a `pre_start` step that has become a service: the service that it belongs to, and the
+    /// one whose image it uses.
+    #[serde(skip)]
+    pub pre_start_of: Option<String>,
+    #[serde(skip)]
+    pub image_from: Option<String>,
     pub stop_signal: Option<String>,
     #[serde(deserialize_with = "duration")]
     pub stop_grace_period: Option<u64>,
@@ -148,6 +159,12 @@ pub struct HealthCheck {
     pub interval: Option<u64>,
     #[serde(alias = "Timeout", deserialize_with = "duration")]
     pub timeout: Option<u64>,
+    #[serde(alias = "Retries")]
+    pub retries: Option<u32>,
+    #[serde(alias = "StartPeriod", deserialize_with = "duration")]
+    pub start_period: Option<u64>,
+    #[serde(alias = "StartInterval", deserialize_with = "duration")]
+    pub start_interval: Option<u64>,
     pub disable: bool,
 }
 
@@ -155,6 +172,27 @@ pub struct HealthCheck {
 #[serde(default)]
 pub struct Dependency {
     pub condition: String,
+    pub required: Option<bool>,
+    pub restart: bool,
+}
+
+/// An entry of `pre_start`, `post_start` or `pre_stop`. Only the first can have an image.
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct Hook {
+    pub command: Option<Vec<String>>,
+    pub image: Option<String>,
+    pub user: Option<String>,
+    pub working_dir: Option<String>,
+    pub environment: BTreeMap<String, Option<String>>,
+}
+
+/// Compose passes neither `delay` nor `window` to Docker.
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct RestartPolicy {
+    pub condition: String,
+    pub max_attempts: Option<u32>,
 }
 
 #[derive(Deserialize, Default, Clone)]
@@ -176,6 +214,7 @@ pub struct NetworkDefinition {
 #[serde(default)]
 pub struct Deploy {
     pub replicas: Option<u16>,
+    pub restart_policy: Option<RestartPolicy>,
 }
 
 impl Project {

@@ -221,6 +221,7 @@ impl<W: Workload> Machines<W> {
             MachineEvent::TimeSlice { .. }
             | MachineEvent::Listens(_)
             | MachineEvent::Ready
+            | MachineEvent::Progress(_)
             | MachineEvent::Unhealthy(_)
             | MachineEvent::NotTested(..)
             | MachineEvent::ThreadIo { .. }

@@ -61,7 +61,42 @@ pub struct Process {
     pub user: User,
     /// The name of the signal that asks the program to stop, such as `SIGQUIT`.
     pub stop_signal: String,
+    /// Whether the stop signal needs a handler in order to have any effect.
+    pub is_pid_one: bool,
     pub readiness: Option<Readiness>,
+    pub hooks: LifecycleHooks,
+}
+
+/// The commands that run in a container, one after another, until one fails.
+#[derive(Serialize, Deserialize, Clone, Default, Debug)]
+pub struct LifecycleHooks {
+    pub post_start: Vec<Exec>,
+    pub pre_stop: Vec<Exec>,
+}
+
+/// A command that runs next to a container's program.
+#[derive(Serialize, Deserialize, Clone, Debug)]
+pub struct Exec {
+    pub command: Vec<String>,
+    /// These are added to the program's.
+    pub variables: Vec<(String, String)>,
+    pub directory: PathBuf,
+    pub user: User,
+}
+
+/// A step in starting or stopping a container.
+#[derive(Serialize, Deserialize, Clone, PartialEq, Eq, Debug)]
+pub enum Progress {
+    HooksFinished,
+    HookFailed,
+    /// See [`Readiness::reports_health`].
+    Healthy,
+    Unhealthy,
+    /// See [`Readiness::timeout`].
+    GaveUp {
+        never_listened: bool,
+        never_passed: bool,
+    },
 }
 
 #[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -78,11 +113,17 @@ pub struct Readiness {
     pub delay: u64,
     /// After that, this must succeed too.
     pub health_check: Option<HealthCheck>,
+    /// Whether to report what Docker would conclude from the check, even before it listens.
+    pub reports_health: bool,
+    /// After this many nanoseconds, it counts as ready anyway.
+    pub timeout: Option<u64>,
 }
 
 #[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq)]
 pub enum Listens {
     On(u16),
+    /// It may have inherited this port from another service, so the timeout ends the wait.
+    ProbablyOn(u16),
     /// It may be a server or a worker, so it gets a moment to listen on any port.
     Perhaps,
 }
@@ -93,6 +134,32 @@ pub struct HealthCheck {
     pub command: Vec<String>,
     pub interval: u64,
     pub timeout: u64,
+    /// This many failures after the start period make the container unhealthy.
+    pub retries: u32,
+    pub start_period: u64,
+    pub start_interval: u64,
+}
+
+impl HealthCheck {
+    /// A check that is repeated every second until it passes.
+    pub const fn new(command: Vec<String>, timeout: u64) -> Self {
+        let interval = 1_000_000_000;
+        let retries = u32::MAX;
+        Self { command, interval, timeout, retries, start_period: 0, start_interval: interval }
+    }
+
+    /// The time until Docker's next check, in a container that has been running for this long.
+    pub const fn interval_at(&self, elapsed: u64) -> u64 {
+        if elapsed < self.start_period { self.start_interval } else { self.interval }
+    }
+
+    /// The longest that it can take to find a container unhealthy.
+    pub fn longest_time(&self) -> u64 {
+        // An early check that hangs can delay each of those that count.
+        let attempt = self.interval + 2 * self.timeout;
+        let attempts = attempt.saturating_mul(self.retries.into());
+        attempts.saturating_add(self.start_period + self.start_interval)
+    }
 }
 
 impl Root {

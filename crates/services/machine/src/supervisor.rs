@@ -17,6 +17,7 @@ mod effects;
 mod fs;
 mod kernel;
 mod launcher;
+mod lifecycle;
 mod namespaces;
 mod net;
 mod probes;
@@ -35,23 +36,21 @@ use std::os::fd::AsFd;
 use std::path::Path;
 use std::process::{Command, ExitCode};
 
-use anyhow::{Context, Result, anyhow, bail};
-use nix::sys::signal::Signal;
+use anyhow::{Context, Result, anyhow};
 use splitbrain_core::{DiskLoss, Rng};
 
-use crate::container::Process;
 use crate::stage;
 use crate::wire::{self, Input, MachineEvent, Order, Program, Report, Setup, What};
 pub use affinity::Core;
 use channel::Channel;
 use clock::Suspension;
 use kernel::Kernel;
-use readiness::{Phase, Startup};
+use lifecycle::{Lifecycle, Running};
+use readiness::Startup;
 use scheduler::Scheduler;
 use stdio::Stdio;
 use syscall::Log;
 use timers::Timers;
-use tracee::Tid;
 
 struct Supervisor {
     setup: Setup,
@@ -59,6 +58,7 @@ struct Supervisor {
     kernel: Kernel,
     scheduler: Scheduler,
     suspension: Suspension,
+    lifecycle: Lifecycle,
 }
 
 /// Runs one [`stage`].
@@ -100,8 +100,9 @@ fn supervise() -> Result<()> {
     let kernel = Kernel::new(&setup)?;
     let channel = setup.hooks.as_ref().map(Channel::new).transpose()?;
     let scheduler = Scheduler::new(&setup, log, channel);
-    let suspension = Suspension::default();
-    let mut supervisor = Supervisor { setup, program: None, kernel, scheduler, suspension };
+    let (suspension, lifecycle) = (Suspension::default(), Lifecycle::default());
+    let mut supervisor =
+        Supervisor { setup, program: None, kernel, scheduler, suspension, lifecycle };
     wire::write(&mut reports, &Report::default())?;
     while let Ok(order) = wire::read(&mut orders) {
         wire::write(&mut reports, &supervisor.handle(order)?)?;
@@ -186,63 +187,32 @@ impl Supervisor {
             return Ok(None);
         }
         let mut wake = self.scheduler.run(&mut self.kernel, now)?;
-        while self.continue_startup()? {
+        while self.continue_lifecycle()? {
             wake = self.scheduler.run(&mut self.kernel, now)?;
         }
-        let deadline = self.kernel.startup.as_ref().and_then(Startup::deadline);
+        let deadline = self.lifecycle.deadline(&self.kernel);
         Ok(wake.into_iter().chain(deadline).min().map(|time| self.suspension.simulator_time(time)))
     }
 
-    /// Takes the next step towards a container's readiness. Returns whether threads must run.
-    fn continue_startup(&mut self) -> Result<bool> {
-        let Some(mut startup) = self.kernel.startup.take() else { return Ok(false) };
-        let now = self.kernel.clock.now;
-        let is_due = startup.deadline().is_some_and(|deadline| deadline <= now);
-        let is_ready = match (&mut startup.phase, &startup.readiness.health_check) {
-            (Phase::Checking { process, output, until }, _) => {
-                let has_succeeded = self.kernel.threads.take_helper_result();
-                if has_succeeded == Some(false) {
-                    self.kernel.effects.push(MachineEvent::Unhealthy(output.error_output()?));
-                    startup.pause(now);
-                } else if has_succeeded.is_none() && is_due {
-                    *until = None;
-                    self.kernel.threads.signal(*process, Signal::SIGKILL)?;
-                }
-                has_succeeded == Some(true)
-            }
-            (_, Some(check)) if is_due => {
-                let program = self.program.as_ref().context("a container has a program")?;
-                let mut command = self.container_command(program, &check.command)?;
-                let mut output = Stdio::connect(&mut command)?;
-                output.is_input_complete = true;
-                output.write(&[]);
-                command.stdout(std::process::Stdio::null());
-                let process = self.spawn(command, &output)?;
-                self.kernel.threads.helper = Some((process, None));
-                startup.phase =
-                    Phase::Checking { process, output, until: Some(now + check.timeout) };
-                false
-            }
-            _ => is_due,
-        };
-        if is_ready {
-            self.kernel.effects.push(MachineEvent::Ready);
-        } else {
-            self.kernel.startup = Some(startup);
+    /// Returns whether threads must run.
+    fn continue_lifecycle(&mut self) -> Result<bool> {
+        match self.container() {
+            Some((lifecycle, mut container)) => lifecycle.advance(&mut container),
+            None => Ok(false),
         }
-        Ok(is_due && !is_ready)
     }
 
     fn stop(&mut self) -> Result<()> {
-        self.kernel.startup = None;
-        let container = self.program.as_ref().and_then(|program| program.container.as_ref());
-        let threads = &mut self.kernel.threads;
-        Ok(match container {
-            Some(Process { stop_signal, .. }) => {
-                threads.signal(threads.main_process, stop_signal.parse().unwrap_or(Signal::SIGTERM))
-            }
-            None => threads.terminate_all(),
-        }?)
+        match self.container() {
+            Some((lifecycle, mut container)) => lifecycle.stop(&mut container),
+            None => Ok(self.kernel.threads.terminate_all()?),
+        }
+    }
+
+    fn container(&mut self) -> Option<(&mut Lifecycle, Running<'_>)> {
+        let Self { setup, program, kernel, lifecycle, .. } = self;
+        let program = program.as_ref()?;
+        Some((lifecycle, Running { setup, program, process: program.container.as_ref()?, kernel }))
     }
 
     fn list_waiting(&mut self, now: u64, wall: u64) -> Result<Report> {
@@ -265,6 +235,7 @@ impl Supervisor {
         self.kernel.enter(container.map(|process| process.root))?;
         let readiness = container.and_then(|process| process.readiness.clone());
         self.kernel.startup = readiness.map(|readiness| Startup::new(readiness, now));
+        self.lifecycle = container.map(|process| Lifecycle::new(process, now)).unwrap_or_default();
         let mut command = match &self.program {
             Some(program) if container.is_some() => {
                 self.container_command(program, &program.command)?
@@ -278,7 +249,7 @@ impl Supervisor {
             }
         };
         let mut stdio = Stdio::connect(&mut command)?;
-        self.kernel.threads.main_process = self.spawn(command, &stdio)?;
+        self.kernel.threads.main_process = self.kernel.spawn(command, &stdio, container)?;
         stdio.is_input_complete = self.program.as_ref().is_some_and(|it| !it.is_interactive);
         stdio.write(stdin);
         self.kernel.stdio = stdio;
@@ -291,23 +262,14 @@ impl Supervisor {
         Ok(launcher::container_command(&self.setup, root, program, words))
     }
 
-    /// Starts a launcher, and waits until it is traced.
-    fn spawn(&mut self, mut command: Command, stdio: &Stdio) -> Result<Tid> {
-        let child = self.kernel.roots.on_host(|| command.spawn())?;
-        let pid = child.context("failed to launch the program")?.id().cast_signed();
-        let container = self.program.as_ref().and_then(|program| program.container.as_ref());
-        if !self.kernel.threads.attach(pid, container.map(|process| process.user.into()))? {
-            bail!("failed to start the program under ptrace: {}", stdio.error_output()?);
-        }
-        Ok(pid)
-    }
-
     /// Kills all processes. Returns the number of lost writes.
     fn crash(&mut self, undone: u32, loss: DiskLoss) -> Result<u32> {
         let kernel = &mut self.kernel;
         kernel.threads.kill_all()?;
         kernel.timers = Timers::default();
         kernel.startup = None;
+        kernel.hook_stdio = Stdio::default();
+        self.lifecycle = Lifecycle::default();
         kernel.roots.clear_temporary_mounts()?;
         kernel.network.close_all(&mut kernel.effects)?;
         namespaces::clear_shared_memory()?;

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
-use crate::container::{Process, Root};
+use crate::container::{Process, Progress, Root};
 use crate::hooks::{Hooks, Observation, StackFrame, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
 use crate::network_view::NetworkView;
@@ -154,7 +154,7 @@ pub enum Input {
     },
     Stdin(#[serde(with = "serde_bytes")] Vec<u8>),
     CloseStdin,
-    /// Send SIGTERM to all processes, or its stop signal to the main process of a container.
+    /// Send SIGTERM to all processes, or run a container's hooks and send it its stop signal.
     Stop,
     Segment {
         from: u16,
@@ -219,6 +219,7 @@ pub enum MachineEvent {
     Ready,
     /// A container's health check has failed, with this output.
     Unhealthy(String),
+    Progress(Progress),
     /// This many changes were made to the disk.
     Writes(u32),
     /// A sync of this many changes has started.

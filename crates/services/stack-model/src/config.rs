@@ -22,6 +22,7 @@ mod fields;
 mod followed_by;
 mod granted_files;
 mod installed;
+mod lifecycle;
 mod login;
 mod machines;
 mod model;
@@ -30,6 +31,7 @@ mod networks;
 mod operator;
 mod outline;
 mod outside;
+mod pre_start;
 mod presets;
 mod programs;
 mod queries;
@@ -61,6 +63,7 @@ pub use container::Container;
 pub use context::read_limited;
 pub use differences::Differences;
 pub use installed::Installed;
+pub use lifecycle::{Condition, Lifecycle, RestartPolicy};
 pub use login::Login;
 pub use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,

@@ -27,7 +27,8 @@ pub use disks::Disks;
 pub use doze::Doze;
 pub(crate) use interface::Packet;
 pub use interface::{
-    Backend, Contained, Event, FileAccess, HookEvent, Launch, RawRequest, Signal, TimeSlice,
+    Backend, Contained, Event, FileAccess, FirstStart, HookEvent, Launch, RawRequest, Signal,
+    TimeSlice,
 };
 pub(crate) use observations::Observations;
 pub use ports::PortMap;

@@ -97,6 +97,7 @@ impl<'a> Runner<'a> {
         let is_simulated = self.ports.is_none();
         let (result, inputs) = self.run_stage(is_simulated.then_some(Stage::Steps), run::set_up)?;
         self.disks.age = result.duration;
+        self.disks.first_starts.clone_from(&result.first_starts);
         if is_simulated {
             let stage = inputs.map(|steps| Stage::WarmUp { steps });
             self.run_stage(stage, |environment, backend, _| {

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
+use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context, Result, bail};
 use nix::sys::signal::Signal;
 use splitbrain_core::Rng;
 
@@ -17,7 +18,8 @@ use super::net::{Network, Pacing, Services};
 use super::readiness::Startup;
 use super::stdio::Stdio;
 use super::timers::{TimerId, Timers};
-use super::tracee::{FileWatcher, Native, State, Threads, procfs};
+use super::tracee::{FileWatcher, Native, State, Threads, Tid, procfs};
+use crate::container::Process;
 use crate::wire::{DISK, Setup};
 
 pub(super) struct Kernel {
@@ -25,6 +27,8 @@ pub(super) struct Kernel {
     pub(super) reports_time_slices: bool,
     pub(super) threads: Threads,
     pub(super) stdio: Stdio,
+    /// That of a container's latest hook, whose output joins the program's.
+    pub(super) hook_stdio: Stdio,
     pub(super) network: Network,
     pub(super) services: Services,
     pub(super) pacing: Pacing,
@@ -73,6 +77,7 @@ impl Kernel {
                 setup.hooks.is_some().then(Native::default),
             ),
             stdio: Stdio::default(),
+            hook_stdio: Stdio::default(),
             network: Network::new(setup)?,
             services: Services::new(setup),
             pacing: Pacing::default(),
@@ -108,6 +113,21 @@ impl Kernel {
         Ok(self.bytecode.as_mut().map_or(Ok(()), Bytecode::forget_links)?)
     }
 
+    /// Starts a launcher, and waits until it is traced.
+    pub(super) fn spawn(
+        &mut self,
+        mut command: Command,
+        stdio: &Stdio,
+        container: Option<&Process>,
+    ) -> Result<Tid> {
+        let child = self.roots.on_host(|| command.spawn())?;
+        let pid = child.context("failed to launch the program")?.id().cast_signed();
+        if !self.threads.attach(pid, container.map(|process| process.user.into()))? {
+            bail!("failed to start the program under ptrace: {}", stdio.error_output()?);
+        }
+        Ok(pid)
+    }
+
     /// Prepares the directory in which one of the host's programs is about to start.
     pub(super) fn prepare_directory(&mut self, directory: &Path) {
         if let Err(error) = self.overlays.prepare(directory, Intent::Enter) {
@@ -132,6 +152,7 @@ impl Kernel {
     /// Collects what the programs have printed and sent.
     pub(super) fn flush(&mut self) -> Result<()> {
         self.stdio.flush(&mut self.effects)?;
+        self.hook_stdio.flush(&mut self.effects)?;
         Ok(self.network.at(self.clock).flush(&mut self.effects)?)
     }
 

@@ -13,10 +13,11 @@ use splitbrain_term::text::listed;
 use super::container::{Container, Definition};
 use super::differences::Differences;
 use super::fields::{Entry, Fields, Parsed};
+use super::lifecycle::Lifecycle;
 use super::networks::Attachment;
 use super::secrets::Declared;
 use super::template::{OWN, is_in_names};
-use super::{compose_keys, granted_files, mounts, server_images};
+use super::{compose_keys, granted_files, mounts, pre_start, server_images};
 use crate::text::secrets::{is_secret_name, passwords};
 
 /// The keys that choose an image.
@@ -42,7 +43,7 @@ pub(super) struct ComposeService {
     pub(super) attachment: Attachment,
     pub(super) copies: u16,
     pub(super) is_task: bool,
-    pub(super) dependencies: Vec<String>,
+    pub(super) lifecycle: Lifecycle,
     pub(super) dependents: Vec<String>,
 }
 
@@ -74,7 +75,12 @@ impl Images {
         is_replaced: &dyn Fn(&str) -> bool,
         differences: &mut Differences,
     ) -> Parsed<Vec<ComposeService>> {
-        let project = self.project(key)?;
+        let mut project = self.project(key)?;
+        pre_start::add_tasks(&mut project, &|name, service| {
+            !is_replaced(&machine_name(name))
+                && service.deploy.replicas.or(service.scale) != Some(0)
+        });
+
         note_differences(&project, machines, is_replaced, differences);
 
         let mut services = Vec::new();
@@ -87,8 +93,7 @@ impl Images {
                 continue;
             }
             let fields = machines.read(&name, Entry::program)?.unwrap_or_default();
-            let source = self.source(&name, &fields)?;
-            let source = source.map_or_else(|| self.with_bases(key, &project, original), Ok)?;
+            let source = self.source_of_service(key, machines, &project, original)?;
             let mut mounts = mounts::of_service(self.directory(), &project, original, differences);
             mounts.extend(
                 granted_files::of_service(&project, original).map_err(|why| key.error(why))?,
@@ -98,7 +103,8 @@ impl Images {
             services.push(ComposeService {
                 container: self.container(key, &source, &definition.into())?,
                 is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),
-                dependencies: service.depends_on.keys().map(|name| machine_name(name)).collect(),
+                lifecycle: Lifecycle::new(&project, original, machine_name)
+                    .map_err(|why| key.error(why))?,
                 dependents: project
                     .dependents(original)
                     .iter()
@@ -136,6 +142,25 @@ impl Images {
         }
 
         self.store(entry)?.image(&source).map_err(|why| entry.failed(&why))
+    }
+
+    /// The image that `system.toml` gives a service, or else that of the Compose file.
+    fn source_of_service(
+        &self,
+        key: Entry<'_>,
+        machines: &Fields<'_>,
+        project: &Project,
+        name: &str,
+    ) -> Parsed<Source> {
+        let machine = machine_name(name);
+        let entry = machines.get(&machine).filter(|entry| entry.value.is_table());
+        let fields = entry.map(Entry::program).transpose()?.unwrap_or_default();
+
+        match (self.source(&machine, &fields)?, &project.services[name].image_from) {
+            (Some(source), _) => Ok(source),
+            (None, Some(other)) => self.source_of_service(key, machines, project, other),
+            (None, None) => self.with_bases(key, project, name),
+        }
     }
 
     /// The source of a service's image. Any services that it uses as a context are built first.
@@ -270,7 +295,7 @@ fn in_startup_order(mut waiting: Vec<ComposeService>) -> Vec<ComposeService> {
         let names = BTreeSet::from_iter(waiting.iter().map(|service| &service.name));
         let next = (0..waiting.len()).min_by_key(|index| {
             let service = &waiting[*index];
-            let is_blocked = service.dependencies.iter().any(|name| names.contains(name));
+            let is_blocked = service.lifecycle.dependencies.keys().any(|name| names.contains(name));
             (is_blocked, server_images::recognize(&service.container).is_none())
         });
         ordered.push(waiting.remove(next.unwrap_or(0)));

@@ -10,7 +10,9 @@ use splitbrain_core::SharedSort;
 use splitbrain_images::Image;
 use splitbrain_images::compose::{self, Service};
 use splitbrain_machine::confinement::Confinement;
-use splitbrain_machine::container::{HealthCheck, Initial, Mount, Root, Source, User, VOLUMES};
+use splitbrain_machine::container::{
+    Exec, HealthCheck, Initial, LifecycleHooks, Mount, Root, Source, User, VOLUMES,
+};
 
 use super::confinement;
 use crate::time::SECOND;
@@ -25,6 +27,8 @@ const DEPENDENCIES: [&str; 7] =
 // Docker's defaults.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const HEALTH_CHECK_TIME: u64 = 30 * SECOND;
+const HEALTH_CHECK_RETRIES: u32 = 3;
+const START_INTERVAL: u64 = 5 * SECOND;
 const SHELL: &str = "/bin/sh";
 /// If an image exposes several ports, the first of these is most likely its HTTP port.
 const HTTP_PORTS: [u16; 5] = [80, 8080, 3000, 8000, 5000];
@@ -42,6 +46,7 @@ pub struct Container {
     pub stop_signal: String,
     pub grace_period: Option<u64>,
     pub health_check: Option<HealthCheck>,
+    pub hooks: LifecycleHooks,
     /// What it was made from, so that a deploy can replace the image.
     pub(super) definition: Arc<Definition>,
 }
@@ -59,7 +64,13 @@ pub(super) struct Definition {
 impl fmt::Debug for Container {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { image, words, variables, directory, user, mounts, .. } = self;
-        let process = (&self.confinement, &self.stop_signal, self.grace_period, &self.health_check);
+        let process = (
+            &self.confinement,
+            &self.stop_signal,
+            self.grace_period,
+            &self.health_check,
+            &self.hooks,
+        );
         (&image.stable_path, words, variables, directory, user, mounts, process).fmt(f)
     }
 }
@@ -99,8 +110,13 @@ impl Container {
             stop_signal: signal_name(choose(&service.stop_signal, &config.stop_signal)),
             grace_period: service.stop_grace_period,
             health_check: health_check([&service.healthcheck, &config.healthcheck]),
+            hooks: LifecycleHooks::default(),
             image: Arc::clone(image),
             definition: Arc::clone(definition),
+        };
+        container.hooks = LifecycleHooks {
+            post_start: container.commands_of(&service.post_start)?,
+            pre_stop: container.commands_of(&service.pre_stop)?,
         };
         container.mounts.shared_sort_by_key(|mount| mount.target.components().count());
         container.fill_volumes();
@@ -143,6 +159,44 @@ impl Container {
     pub fn command_for(&self, line: &str) -> Vec<String> {
         let words = self.image.find(SHELL.as_ref()).is_none().then(|| shlex::split(line));
         words.flatten().unwrap_or_else(|| [SHELL, "-c", line].map(String::from).into())
+    }
+
+    /// Whether Docker would run an init process in front of the program.
+    pub fn has_init(&self) -> bool {
+        self.definition.service.init
+    }
+
+    /// Whether its service has `deploy.restart_policy`, which overrides `restart`.
+    pub fn has_deploy_policy(&self) -> bool {
+        self.definition.service.deploy.restart_policy.is_some()
+    }
+
+    fn commands_of(&self, hooks: &[compose::Hook]) -> Result<Vec<Exec>> {
+        let mut commands = Vec::new();
+
+        for hook in hooks {
+            let mut exec = Exec {
+                command: hook.command.clone().unwrap_or_default(),
+                variables: Vec::new(),
+                directory: self.directory.join(hook.working_dir.as_deref().unwrap_or(".")),
+                user: self.user,
+            };
+
+            if let Some(user) = &hook.user {
+                let account = self.image.account(user)?;
+                exec.user = User { uid: account.uid, gid: account.gid };
+
+                let is_home_set = self.definition.service.environment.contains_key("HOME")
+                    || self.image.config.variables().any(|(name, _)| name == "HOME");
+                exec.variables.extend((!is_home_set).then(|| ("HOME".into(), account.home)));
+            }
+
+            for (name, value) in &hook.environment {
+                exec.variables.extend(value.clone().map(|value| (name.clone(), value)));
+            }
+            commands.push(exec);
+        }
+        Ok(commands)
     }
 
     pub fn has_program(&self, name: &str) -> bool {
@@ -301,9 +355,18 @@ fn health_check(layers: [&Option<compose::HealthCheck>; 2]) -> Option<HealthChec
         }
         _ => return None,
     };
-    let time = |field: fn(&compose::HealthCheck) -> Option<u64>| {
+    let time = |field: fn(&compose::HealthCheck) -> Option<u64>, default| {
         let set = layers().filter_map(field).find(|time| *time > 0);
-        set.unwrap_or(HEALTH_CHECK_TIME).min(3_600 * SECOND)
+        set.unwrap_or(default).min(3_600 * SECOND)
     };
-    Some(HealthCheck { command, interval: time(|it| it.interval), timeout: time(|it| it.timeout) })
+    let retries = layers().filter_map(|check| check.retries).find(|retries| *retries > 0);
+
+    Some(HealthCheck {
+        command,
+        interval: time(|check| check.interval, HEALTH_CHECK_TIME),
+        timeout: time(|check| check.timeout, HEALTH_CHECK_TIME),
+        retries: retries.unwrap_or(HEALTH_CHECK_RETRIES),
+        start_period: time(|check| check.start_period, 0),
+        start_interval: time(|check| check.start_interval, START_INTERVAL),
+    })
 }

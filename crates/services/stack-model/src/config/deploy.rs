@@ -5,7 +5,7 @@ use splitbrain_machine::container::Source;
 use super::compose::Images;
 use super::context::Context;
 use super::fields::{Entry, Fields, Parsed, choices};
-use super::model::{Command, DeployStep, Role, System, Version};
+use super::model::{Command, DeployStep, Program, Role, System, Version};
 use super::programs::add_command;
 use crate::ids::ProgramId;
 use crate::time::{MS, SECOND};
@@ -98,15 +98,42 @@ fn add_version(
             entry.key
         )));
     };
-    let program = &mut system.programs[id];
-    let previous = program.container_of(program.versions.len());
-    let fields = match previous {
+    let fields = match system.programs[id].container {
         Some(_) => entry
             .program()?
             .only("a container's rollout", &["image", "build", "run", "env", "env-file"])?,
         None => entry.program()?.only_with_context("a rollout", &["run", "env"])?,
     };
-    let mut container = images.own_container(entry, &format!("{}-{step}", entry.key), previous)?;
+
+    let program = &mut system.programs[id];
+    let mut version = next_version(program, step, entry, &fields, Some(images))?;
+    version.command = fields.read("run", Entry::template)?.map(Command::Shell).or(version.command);
+    program.versions.push(version);
+
+    // Compose repeats the `pre_start` steps when it recreates a service.
+    for task in system.pre_start_steps(id) {
+        let task = &mut system.programs[task];
+        let service = task.container.as_ref().map(|container| &container.definition.service);
+        let shares_image = service.is_some_and(|step| step.image_from == step.pre_start_of);
+
+        let version = next_version(task, step, entry, &fields, shares_image.then_some(images))?;
+        task.versions.push(version);
+    }
+    Ok(id)
+}
+
+/// Applies a rollout to a program. Without `images`, it keeps its image.
+fn next_version(
+    program: &Program,
+    step: &str,
+    entry: Entry<'_>,
+    fields: &Fields<'_>,
+    images: Option<&Images>,
+) -> Parsed<Version> {
+    let previous = program.container_of(program.versions.len());
+    let tag = format!("{}-{step}", entry.key);
+    let container = images.map(|images| images.own_container(entry, &tag, previous));
+    let mut container = container.transpose()?.flatten();
     // The data must stay where it is.
     if let Some((container, previous)) = container.as_mut().zip(previous) {
         let volumes =
@@ -114,16 +141,13 @@ fn add_version(
         volumes.for_each(|mount| container.keep_on_disk(&mount.target));
     }
     let has_own_command = matches!(program.command, Command::Shell(_));
-    let default_command =
-        container.as_ref().filter(|_| !has_own_command).map(Command::of_container);
-    program.versions.push(Version {
+    Ok(Version {
         name: step.into(),
-        context: Context::read(&fields)?,
-        command: fields.read("run", Entry::template)?.map(Command::Shell).or(default_command),
+        context: Context::read(fields)?,
+        command: container.as_ref().filter(|_| !has_own_command).map(Command::of_container),
         container,
         env: fields.read("env", Entry::variables)?.unwrap_or_default(),
-    });
-    Ok(id)
+    })
 }
 
 fn count(entry: Entry<'_>) -> Parsed<u64> {

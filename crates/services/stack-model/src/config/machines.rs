@@ -4,8 +4,9 @@ use std::path::Path;
 
 use splitbrain_machine::container::Source;
 
-use super::compose::{ComposeService, IMAGE_KEYS, Images};
+use super::compose::{ComposeService, IMAGE_KEYS, Images, machine_name};
 use super::container::Container;
+use super::context::Context;
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::login::{self, Login};
 use super::model::{Command, Program, Role, System};
@@ -92,10 +93,20 @@ pub(super) fn add_service(
     let fields = own.map(Entry::program).transpose()?.unwrap_or_default();
     let settings = &service.container.definition.service;
     let keeps_stdin_open = settings.stdin_open || settings.tty;
+    let owner = service.container.definition.service.pre_start_of.as_deref().map(machine_name);
     let mut program = in_container(system, entry, &fields, service.container)?;
+
+    let mut lifecycle = service.lifecycle;
+    lifecycle.starts_in_each_run = fields.get("once").is_some_and(is_false);
+    lifecycle.must_listen =
+        program.preset.is_some() || fields.get("port").or(fields.get("publish")).is_some();
+    for need in &program.needs {
+        lifecycle.await_readiness_of(&system.programs[*need].name);
+    }
+
     let is_needed = |other: &Program| {
         let is_server_first = other.preset.is_some() && program.preset.is_none();
-        service.dependencies.contains(&other.name)
+        lifecycle.dependencies.contains_key(&other.name)
             || is_server_first && !service.dependents.contains(&other.name)
     };
     let needed = system.programs.iter_enumerated().filter(|(_, other)| is_needed(other));
@@ -104,10 +115,22 @@ pub(super) fn add_service(
     program.dependents = service.dependents;
     program.attachment = Some(service.attachment);
     program.keeps_stdin_open = keeps_stdin_open;
+    program.lifecycle = Some(lifecycle);
     if service.is_task {
         program.role = Role::Setup;
     }
-    add_copies(system, program, entry, &fields, service.copies).map(drop)
+    let host = add_copies(system, program, entry, &fields, service.copies)?;
+
+    // A `pre_start` step also gets the variables that `system.toml` gives its service.
+    if let Some(owner) = owner.and_then(|owner| machines.get(&owner)) {
+        let (step, inherited) =
+            (&mut system.programs[system.hosts[host].program], owner.program()?);
+        step.env.splice(..0, inherited.read("env", Entry::variables)?.unwrap_or_default());
+        if fields.get("env-file").is_none() {
+            step.context = Context::read(&inherited)?;
+        }
+    }
+    Ok(())
 }
 
 fn is_false(entry: Entry<'_>) -> bool {

@@ -14,6 +14,7 @@ use super::builtin::{Builtin, Request, Sender, Stub, variable_values};
 use super::container::Container;
 use super::context::Context;
 use super::differences::Differences;
+use super::lifecycle::Lifecycle;
 use super::login::Login;
 use super::networks::{Attachment, Standing};
 use super::presets::Preset;
@@ -99,6 +100,7 @@ pub struct Program {
     pub keeps_stdin_open: bool,
     /// The Compose services that wait for this one, directly or not.
     pub dependents: Vec<String>,
+    pub lifecycle: Option<Lifecycle>,
     pub login: Login,
     /// What splitbrain runs in place of a process.
     pub builtin: Option<Builtin>,
@@ -321,6 +323,36 @@ impl System {
         self.programs.iter().any(|program| program.container.is_some())
     }
 
+    /// The tasks that stand for a service's `pre_start` steps, in order.
+    pub fn pre_start_steps(&self, service: ProgramId) -> Vec<ProgramId> {
+        let name = self.programs[service].lifecycle.as_ref().map(|lifecycle| &lifecycle.service);
+        let is_step = |id: &ProgramId| {
+            let Program { container, lifecycle, .. } = &self.programs[*id];
+            let owner =
+                container.as_ref().and_then(|it| it.definition.service.pre_start_of.as_ref());
+            lifecycle.is_some() && owner.is_some() && owner == name
+        };
+        self.programs.keys().filter(is_step).collect()
+    }
+
+    /// The services that Compose restarts after this one, directly or not, in order.
+    pub fn restarted_with(&self, service: ProgramId) -> Vec<ProgramId> {
+        let mut restarted = vec![service];
+
+        for (id, program) in self.programs.iter_enumerated() {
+            let Some(lifecycle) = &program.lifecycle else { continue };
+            let follows = |other: &ProgramId| {
+                let dependency = lifecycle.dependencies.get(&self.programs[*other].name);
+                dependency.is_some_and(|dependency| dependency.restarts)
+            };
+
+            if program.role == Role::Machine && restarted.iter().any(follows) {
+                restarted.push(id);
+            }
+        }
+        restarted.split_off(1)
+    }
+
     /// The container in which [`Command::WithTools`] runs.
     pub fn tools_of(&self, server: ProgramId) -> Option<Container> {
         let program = &self.programs[server];
@@ -471,6 +503,12 @@ impl Program {
     /// Whether it is one of the user's own servers or workers.
     pub fn is_service(&self) -> bool {
         self.role == Role::Machine && self.preset.is_none() && self.builtin.is_none()
+    }
+
+    /// Records that something in `system.toml` relies on its port.
+    pub(super) fn require_port(&mut self) {
+        self.listens = true;
+        self.lifecycle.iter_mut().for_each(|lifecycle| lifecycle.must_listen = true);
     }
 
     /// Whether it takes more than listening on its port to be ready.

@@ -263,7 +263,7 @@ fn connect(system: &mut System) -> Parsed<()> {
     let webhooks = system.stubs().flat_map(|it| it.1.webhooks());
     for target in Vec::from_iter(webhooks.filter_map(|it| system.target(&it.machine))) {
         let receiver = system.program_of(target);
-        system.programs[receiver].listens = true;
+        system.programs[receiver].require_port();
     }
     let machine = |system: &System, name: &str| {
         let host = system.hosts_of(system.target(name)?)[0];
@@ -283,9 +283,15 @@ fn connect(system: &mut System) -> Parsed<()> {
         }
         let has_port = program.port.is_some() && program.container.is_none()
             || system.uses(program, Own::Port);
-        system.programs[at].listens |= has_port;
+        if has_port {
+            system.programs[at].require_port();
+        }
         for (other, is_needed) in named {
-            system.programs[other].listens = true;
+            system.programs[other].require_port();
+            let name = system.programs[other].name.clone();
+            if let Some(lifecycle) = &mut system.programs[at].lifecycle {
+                lifecycle.await_readiness_of(&name);
+            }
             let needs = &mut system.programs[at].needs;
             needs.extend(Some(other).filter(|it| is_needed && !needs.contains(it)));
         }

@@ -10,11 +10,15 @@ use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::HostId;
 use tempfile::{NamedTempFile, TempDir};
 
+use super::interface::FirstStart;
+
 /// A temporary directory that is removed with this value.
 pub struct Disks {
     pub directory: PathBuf,
     /// How long the setup steps took, or zero while they run.
     pub(crate) age: u64,
+    /// What each machine did during those steps.
+    pub(crate) first_starts: Vec<FirstStart>,
     /// Whether the setup has finished, including its warm-up.
     pub is_complete: bool,
     _temporary: TempDir,
@@ -53,7 +57,14 @@ impl Disks {
         lock.as_file().lock()?;
         let lock = lock.persist(directory.join(LOCK))?;
 
-        Ok(Self { directory, age: 0, is_complete: false, _temporary: temporary, _lock: lock })
+        Ok(Self {
+            directory,
+            age: 0,
+            first_starts: Vec::new(),
+            is_complete: false,
+            _temporary: temporary,
+            _lock: lock,
+        })
     }
 
     pub fn saved(&self, host: HostId) -> PathBuf {

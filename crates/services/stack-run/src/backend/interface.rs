@@ -5,8 +5,9 @@ use std::net::{SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
-use splitbrain_machine::container::{Process, Readiness, Root, User};
+use splitbrain_machine::container::{LifecycleHooks, Process, Progress, Readiness, Root, User};
 use splitbrain_machine::hooks::{Hooks, Origin, StackFrame, Waiting};
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
 use splitbrain_machine::wire::{FileOperation, PowerCutLimit, Program, SqliteDatabase};
@@ -23,6 +24,10 @@ pub trait Backend {
     /// How long the setup took, by which the hosts' wall clocks are ahead.
     fn age(&self) -> u64 {
         0
+    }
+
+    fn first_start(&self, _host: HostId) -> FirstStart {
+        FirstStart::default()
     }
 
     /// The address at which a host reaches a target. Without a caller, the target's peer address.
@@ -127,6 +132,19 @@ pub trait Backend {
     }
 }
 
+/// What a Compose service did during the setup.
+#[derive(Serialize, Deserialize, Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
+pub struct FirstStart {
+    /// It is a task, or an optional service that has failed.
+    pub(crate) has_finished: bool,
+    /// It was ready, but then exited with an error and stayed down.
+    pub(crate) has_failed: bool,
+    pub(crate) never_listened: bool,
+    /// Its health check never passed.
+    pub(crate) never_passed: bool,
+}
+
 pub struct Launch {
     pub command: Vec<OsString>,
     pub variables: Vec<(String, String)>,
@@ -144,22 +162,27 @@ pub struct Contained {
     pub(crate) root: Root,
     pub(crate) user: User,
     pub(crate) stop_signal: String,
+    pub(crate) is_pid_one: bool,
     pub(crate) readiness: Option<Readiness>,
+    pub(crate) hooks: LifecycleHooks,
 }
 
 impl Launch {
     /// `roots` are those of the machine that runs it.
     pub(super) fn into_program(self, roots: &[Root]) -> Program {
         let Self { command, variables, directory, is_interactive, container, .. } = self;
-        let container = container.map(|Contained { root, user, stop_signal, readiness }| {
-            let root = roots.iter().position(|mounted| *mounted == root);
-            Process {
-                root: root.expect("a machine has all its roots"),
-                user,
-                stop_signal,
-                readiness,
-            }
-        });
+        let container =
+            container.map(|Contained { root, user, stop_signal, is_pid_one, readiness, hooks }| {
+                let root = roots.iter().position(|mounted| *mounted == root);
+                Process {
+                    root: root.expect("a machine has all its roots"),
+                    user,
+                    stop_signal,
+                    is_pid_one,
+                    readiness,
+                    hooks,
+                }
+            });
         Program { command, variables, folder: directory, is_interactive, container }
     }
 }
@@ -241,6 +264,7 @@ pub enum Event {
     Listening(HostId),
     /// A container listens, and has passed its health check.
     Ready(HostId),
+    Progress(HostId, Progress),
     /// In real time, a program connected to an address that is not part of the system.
     Bypassed(HostId, SocketAddr),
     /// In real time, a file in the project directory changed. The writer is not known.
@@ -300,7 +324,10 @@ impl Event {
     /// Whether it says that the host is listening, waiting or gone. Killing it makes that stale.
     pub(super) fn is_status_of(&self, host: HostId) -> bool {
         match self {
-            Self::Exited(id, ..) | Self::Listening(id) | Self::Ready(id) => *id == host,
+            Self::Exited(id, ..)
+            | Self::Listening(id)
+            | Self::Ready(id)
+            | Self::Progress(id, _) => *id == host,
             Self::FileOperation(access) => access.host == host,
             _ => false,
         }

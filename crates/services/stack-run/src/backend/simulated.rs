@@ -21,7 +21,9 @@ use typed_index_collections::TiVec;
 use super::containers::{self, Volumes};
 use super::disks::Disks;
 use super::doze::Doze;
-use super::interface::{Backend, Event, FileAccess, HookEvent, Launch, Signal, TimeSlice};
+use super::interface::{
+    Backend, Event, FileAccess, FirstStart, HookEvent, Launch, Signal, TimeSlice,
+};
 use super::networks::{self, Viewpoint};
 use super::observations::Observations;
 use super::{preset_disk, standalone};
@@ -352,6 +354,7 @@ impl<'a> Simulated<'a> {
                 return None;
             }
             MachineEvent::Ready => Event::Ready(host),
+            MachineEvent::Progress(progress) => Event::Progress(host, progress),
             MachineEvent::Unhealthy(output) => {
                 self.hosts[host].health_error = Some(output);
                 return None;
@@ -416,6 +419,10 @@ impl Backend for Simulated<'_> {
 
     fn age(&self) -> u64 {
         self.disks.age
+    }
+
+    fn first_start(&self, host: HostId) -> FirstStart {
+        self.disks.first_starts.get(host.0).copied().unwrap_or_default()
     }
 
     fn address(&self, caller: Option<HostId>, target: Target) -> SocketAddrV4 {

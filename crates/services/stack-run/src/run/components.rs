@@ -22,9 +22,12 @@ pub(super) use webhooks::Webhooks;
 
 /// What the other components know about the faults.
 #[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub(crate) struct FaultStatus {
     pub(super) any_fired: bool,
     pub(super) any_active: bool,
     /// Whether an active fault may last for minutes, as in a long run.
     is_outage: bool,
+    /// Whether the run consists of race trials, which need every service.
+    pub(super) has_trials: bool,
 }

@@ -317,7 +317,7 @@ impl<'a> Run<'a> {
         let Some(event) = self.world.handle(event) else { return };
         let (world, mut faults) = (&mut self.world, self.faults.status());
         // A service that a trial has crashed is restarted, as it would be after a fault.
-        faults.any_fired |= self.recipe.races.has_trials();
+        faults.any_fired |= faults.has_trials;
         match event {
             WorldEvent::Sending(outgoing) => self.on_sending(outgoing),
             WorldEvent::FileOperation(call) => self.holds.on_file_operation(world, call),

@@ -12,9 +12,11 @@ mod probe;
 mod races;
 mod recovery;
 mod rollout;
+mod services;
 pub(super) mod setup;
 mod short_run;
 mod startup;
+mod tasks;
 pub(super) mod warm_up;
 mod workload;
 
@@ -22,6 +24,7 @@ use recovery::Scope;
 use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::recipe::fault::{Probe, Recipe};
 
+use super::components::supervisor;
 use super::coordinator::{Environment, Experiment, Phase, Run};
 use super::result::{Halt, RunResult};
 use super::startup_errors::with_logs;
@@ -52,6 +55,7 @@ pub fn run(
         run.clients.suspicions.clear();
     }
     run.checks.failures.iter_mut().for_each(|it| run.failovers.explain(&run.world, it));
+    run.checks.failures.iter_mut().for_each(|failure| supervisor::explain(&run.world, failure));
     run.world.attach_row_changes();
     let mut failures = run.checks.failures.into_iter();
     let World { system, hosts, origins, mut record, mut warnings, .. } = run.world;
@@ -131,6 +135,8 @@ fn run_phases(run: &mut Run<'_>, snapshots: &mut Vec<Snapshot>) -> Result<(), Ha
         run.world.record_waiting();
     }
     run.advance(run.system.settle)?;
+    services::await_known_failures(run)?;
+    recovery::ensure_none_stays_down(run)?;
     recovery::warn_about_silent_workers(run, scope.healed);
     run.world.record.seal(run.system);
     match &run.recipe.probe {

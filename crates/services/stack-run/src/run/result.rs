@@ -142,6 +142,8 @@ pub enum Warning {
     WroteOutside,
     /// A setup command ignored an error.
     HiddenError,
+    /// A Compose service did not start or stop cleanly, but the test went on.
+    Lifecycle(ProgramId),
     Certificate,
     /// The first program kept waiting on a silent connection to the second.
     NoTimeout(ProgramId, ProgramId),

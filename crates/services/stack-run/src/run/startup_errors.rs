@@ -1,13 +1,13 @@
 //! Explains why a program failed to start, with advice for the most common errors.
 
-use splitbrain_stack_model::config::{Role, System};
+use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::ids::HostId;
-use splitbrain_stack_model::time::{SECOND, duration};
+use splitbrain_stack_model::time::duration;
 use splitbrain_term::text::shown;
 
 use super::last_calls::last_calls;
 use super::result::Halt;
-use super::world::World;
+use super::world::{World, startup_timeout_of};
 use crate::check::cause;
 use crate::record::logs::error_in;
 
@@ -53,6 +53,9 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
         lines.extend((!calls.is_empty()).then(|| "Its last calls:".into()));
         lines.extend(calls.iter().map(|line| format!("  {line}")));
     }
+    let is_machine = world.system.role(host) == Role::Machine;
+    let advice = world.policy_advice(host).filter(|_| is_machine);
+    lines.extend(advice.map(|advice| format!("note: {advice}")));
     lines.extend(cause::denied(world.system, &world.record, host).map(|it| format!("note: {it}")));
     let differences = &world.system.differences;
     lines.extend(differences.note().map(|note| format!("note: {note}")));
@@ -66,27 +69,21 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
     Halt::error(lines.join("\n  "))
 }
 
-/// A container may run all its migrations before it listens.
-pub(super) fn startup_timeout(system: &System) -> u64 {
-    if system.has_containers() { system.recovery.max(120 * SECOND) } else { system.recovery }
-}
-
 /// Says that a host is not ready, and why.
 pub(super) fn not_ready(world: &World<'_>, host: HostId) -> String {
     let program = world.system.program(host);
     let other = world.backend.other_port(host).filter(|_| world.hosts[host].boots == 1);
-    let health_error = world.backend.health_error(host);
+    let state = &world.hosts[host];
+    let has_hooks = world.container(host).is_some_and(|it| !it.hooks.post_start.is_empty());
+    let has_been_checked =
+        world.backend.health_error(host).is_some() && (state.has_listened || !world.listens(host));
     let reason = match (&program.ready_log, &program.ready_run, other, program.port) {
-        _ if !world.hosts[host].is_running => "it keeps exiting".into(),
-        (Some(text), ..) => format!("it has not printed {text:?}"),
-        _ if health_error.is_some() => {
-            let output = health_error
-                .iter()
-                .flat_map(|output| output.lines())
-                .last()
-                .map(|line| format!(" with {:?}", shown(line, 200)));
-            format!("its health check keeps failing{}", output.unwrap_or_default())
+        _ if !state.is_running || state.restarts > 1 => "it keeps exiting".into(),
+        _ if has_hooks && state.restarts == 0 && state.post_start.is_none() => {
+            "a post_start hook has not finished".into()
         }
+        (Some(text), ..) => format!("it has not printed {text:?}"),
+        _ if has_been_checked => failing_check(world, host),
         (.., Some(port)) if program.container.is_some() && world.hosts[host].has_listened => {
             format!("it only listens on 127.0.0.1:{port}, which other containers cannot reach")
         }
@@ -102,7 +99,18 @@ pub(super) fn not_ready(world: &World<'_>, host: HostId) -> String {
             program.name
         ),
     };
-    format!("is not ready after {}: {reason}", duration(startup_timeout(world.system)))
+    format!("is not ready after {}: {reason}", duration(startup_timeout_of(world.system, program)))
+}
+
+/// Says that Docker would call a host unhealthy.
+pub(super) fn unhealthy(world: &World<'_>, host: HostId) -> String {
+    format!("is unhealthy: {}", failing_check(world, host))
+}
+
+fn failing_check(world: &World<'_>, host: HostId) -> String {
+    let output = world.backend.health_error(host).unwrap_or_default();
+    let line = output.lines().last().map(|line| format!(" with {:?}", shown(line, 200)));
+    format!("its health check keeps failing{}", line.unwrap_or_default())
 }
 
 /// Attaches the programs' logs to an error.
@@ -119,6 +127,10 @@ fn container_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
         None
     } else if mentions("as pid 1") {
         Some("a container's program is never PID 1 here. Set `run` to the server's own command.")
+    } else if world.hosts[host].exit.is_some() && world.lacks_dependency(host) {
+        Some(
+            "a service that it depends on was not ready yet. To wait for that one, give it a health check and use `condition: service_healthy`.",
+        )
     } else if world.hosts[host].exit.as_ref().is_some_and(|exit| exit.is_success) {
         Some(
             "if this service is a task that should exit, set `once = true` for it under [machines].",

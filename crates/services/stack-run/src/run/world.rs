@@ -6,6 +6,7 @@ mod commits;
 mod files;
 mod hosts;
 mod launch;
+mod lifecycle;
 mod lists;
 mod network;
 mod observed;
@@ -23,8 +24,9 @@ use std::path::Path;
 use calls::CallTracker;
 pub use commands::CommandEvent;
 use commits::CallsByTime;
-pub(super) use hosts::{Exit, Release, key};
+pub(super) use hosts::{Down, Exit, Release, key};
 use hosts::{Host, Hosts};
+pub(super) use lifecycle::{startup_timeout, startup_timeout_of};
 use network::Network;
 pub(super) use network::{Endpoint, Impairment, TICK};
 use observed::ObservedOperations;
@@ -67,6 +69,7 @@ pub(super) struct World<'a> {
     pub(super) warnings: BTreeMap<Warning, String>,
     /// Whether an operator drives the run, so that failing programs must not end it.
     pub(super) is_live: bool,
+    pub(super) is_setup: bool,
     calls_by_time: CallsByTime,
     /// The file operations that have not finished, each with its thread and its host's boot count.
     file_operations: BTreeMap<CallId, (i32, u64)>,
@@ -141,6 +144,7 @@ impl<'a> World<'a> {
             record,
             warnings: BTreeMap::new(),
             is_live: false,
+            is_setup: false,
             calls_by_time: CallsByTime::new(),
             file_operations: BTreeMap::new(),
             halt: None,
@@ -149,6 +153,7 @@ impl<'a> World<'a> {
             shared_files: BTreeSet::new(),
             settings,
         }
+        .recall_setup()
     }
 
     pub(super) fn now(&self) -> u64 {
@@ -176,7 +181,7 @@ impl<'a> World<'a> {
 
     pub(super) fn unready_machine(&self) -> Option<HostId> {
         let mut machines = self.system.hosts_in(Role::Machine);
-        machines.find(|it| !self.hosts[*it].is_ready && !self.hosts[*it].is_retired)
+        machines.find(|it| !self.hosts[*it].is_available() && !self.hosts[*it].is_retired)
     }
 
     /// The calls that a host has made since it started.
@@ -237,6 +242,7 @@ impl<'a> World<'a> {
             }
             Event::Exited(host, is_success, status) => {
                 let exit = Exit { is_success, status };
+                self.hosts[host].was_ready = self.hosts[host].is_ready;
                 self.flush_output(host);
                 self.disconnect(host);
                 self.hosts[host].exit = Some(exit.clone());
@@ -268,7 +274,8 @@ impl<'a> World<'a> {
             Event::Stdout(host, bytes) => self.on_output(host, Stream::Stdout, &bytes),
             Event::Stderr(host, bytes) => self.on_output(host, Stream::Stderr, &bytes),
             Event::Listening(host) => self.on_listening(host),
-            Event::Ready(host) => self.hosts[host].is_ready |= !self.hosts[host].may_exit,
+            Event::Ready(host) => self.hosts[host].on_ready(),
+            Event::Progress(host, progress) => self.on_progress(host, &progress),
             Event::Bypassed(host, address) => {
                 let name = &self.system.program(host).name;
                 let text =

@@ -28,6 +28,11 @@ impl Declared {
         for service in project.services.values() {
             self.add_settings(&with_values(&service.environment));
             service.build.iter().for_each(|build| self.add_arguments(build));
+
+            for hook in service.pre_start.iter().chain(&service.post_start).chain(&service.pre_stop)
+            {
+                self.add_settings(&with_values(&hook.environment));
+            }
         }
 
         for secret in project.secrets.values() {

@@ -125,10 +125,15 @@ impl Deploy {
     ) -> Result<(), Halt> {
         let Replacement { host, previous, version, .. } = replacement;
         self.replacements.push(replacement);
-        if !world.hosts[host].is_ready {
+        let has_hook_failed = world.hosts[host].post_start == Some(false);
+        if !world.hosts[host].is_available() || has_hook_failed {
             let (name, reason) = (world.system.name(host), world.output[host].reason());
             let exit = world.hosts[host].exit.as_ref();
-            let problem = exit.map_or_else(|| not_ready(world, host), ToString::to_string);
+            let problem = match exit {
+                Some(exit) => exit.to_string(),
+                None if has_hook_failed => "has a post_start hook that failed".into(),
+                None => not_ready(world, host),
+            };
             let label = world.system.program(host).version_label(version);
             let message = format!("{label} failed to start: {name} {problem}{reason}");
             return Err(Failure::new(DEPLOY_FAILED, message).at(host).into());

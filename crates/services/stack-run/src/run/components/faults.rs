@@ -67,7 +67,9 @@ impl<'a> FaultInjector<'a> {
     pub(crate) fn status(&self) -> FaultStatus {
         let any_active = self.schedule.active().next().is_some();
         let is_outage = any_active && self.recipe.is_long();
-        FaultStatus { any_fired: self.schedule.fired_count() > 0, any_active, is_outage }
+        let (any_fired, has_trials) =
+            (self.schedule.fired_count() > 0, self.recipe.races.has_trials());
+        FaultStatus { any_fired, any_active, is_outage, has_trials }
     }
 
     /// The active faults that end at a known time.
@@ -210,7 +212,7 @@ impl<'a> FaultInjector<'a> {
                 None
             }
             Undo::Start(host) => {
-                world.start(host);
+                world.start_in_order(host);
                 Some((host, None))
             }
             Undo::Resume(host) if world.hosts[host].paused_until.take().is_some() => {
@@ -250,6 +252,10 @@ impl<'a> FaultInjector<'a> {
                     return machines::hit(world, fault, hosts[0], None);
                 }
                 self.rolling.queue.extend(hosts.iter().map(|host| (id, *host)));
+                for dependent in world.system.restarted_with(world.system.hosts[hosts[0]].program) {
+                    let instances = world.system.programs[dependent].hosts.iter();
+                    self.rolling.queue.extend(instances.map(|host| (id, *host)));
+                }
                 let effect =
                     FaultEffect::Restart { machine: name.clone(), is_rolling: hosts.len() > 1 };
                 Some((hosts[0], effect, Undo::Nothing))

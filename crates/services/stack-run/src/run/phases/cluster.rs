@@ -24,7 +24,7 @@ pub(super) fn wait_until_formed(run: &mut Run<'_>) -> Result<(), Halt> {
     let servers = Vec::from_iter(
         system
             .hosts_in(Role::Machine)
-            .filter(|it| system.program(*it).listens && system.program(*it).builtin.is_none()),
+            .filter(|it| run.world.listens(*it) && system.program(*it).builtin.is_none()),
     );
     run.until(DISCOVERY, |run| {
         let has = |link| run.world.record.links.contains(&link);

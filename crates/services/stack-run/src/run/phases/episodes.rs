@@ -152,7 +152,7 @@ fn inject_in_order(run: &mut Run<'_>, episode: Episode) -> Result<(), Halt> {
         }
         if let Trigger::AtMs(delay) = run.recipe.fault(id).trigger {
             wait_for_faults(run)?;
-            run.poll(run.system.recovery, |run| run.world.unready_machine().is_none())?;
+            run.poll(run.system.recovery, |run| run.world.has_settled())?;
             // A power cut can only lose what has just been written.
             run.set_pace(2 * TICK, if run.recipe.awaits_cluster { 0 } else { SECOND });
             run.poll(delay.saturating_mul(MS), |_| false)?;

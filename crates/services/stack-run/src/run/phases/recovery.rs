@@ -46,7 +46,9 @@ pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>
     // At a slower pace, a failing request in a long list would seem to have been given up.
     let is_paced = run.recipe.is_long() || run.recipe.paced_recovery;
     let (system, gap) = (run.system, if is_paced && run.recipe.list_time() == 0 { GAP } else { 0 });
-    run.until(system.recovery + scope.backoff, |run| run.world.unready_machine().is_none())?;
+    let timeout = system.recovery + scope.backoff + run.world.longest_backoff();
+    run.until(timeout, |run| run.world.has_settled())?;
+    ensure_none_stays_down(run)?;
     if let Some(host) = run.world.unready_machine() {
         let (name, reason) = (system.name(host), run.world.output[host].reason());
         let message = format!("after the faults, {name} {}{reason}", not_ready(&run.world, host));
@@ -84,6 +86,16 @@ pub(super) fn recover(run: &mut Run<'_>, scope: Scope) -> Result<Option<Failure>
             }
         }
     }
+}
+
+/// Fails if a Compose service has exited, and its restart policy has left it down.
+pub(super) fn ensure_none_stays_down(run: &Run<'_>) -> Result<(), Halt> {
+    let Some(host) = run.world.failed_service() else { return Ok(()) };
+    let Some(exit) = &run.world.hosts[host].exit else { return Ok(()) };
+
+    let (name, reason) = (run.system.name(host), run.world.output[host].reason());
+    let message = format!("after the faults, {name} stays down: it {exit}{reason}");
+    Err(Failure::new(NO_PROGRESS, message).at(host).into())
 }
 
 /// A promotion that hangs is a problem with the test, not a bug in the user's programs.
@@ -158,7 +170,11 @@ fn warn_untested(run: &mut Run<'_>, assessment: Assessment) {
 pub(super) fn warn_about_silent_workers(run: &mut Run<'_>, healed: u64) {
     const BUSY_CALLS: usize = 10;
     let programs = run.system.programs.iter_enumerated();
-    for (id, program) in programs.filter(|it| it.1.role == Role::Machine && !it.1.listens) {
+    for (id, program) in programs.filter(|(_, program)| program.role == Role::Machine) {
+        if run.world.listens(program.hosts[0]) {
+            continue;
+        }
+
         let recent = |host: HostId| run.world.calls_of(host).filter(|it| it.sent >= healed).count();
         let is_silent = |host: HostId| {
             recent(host) == 0

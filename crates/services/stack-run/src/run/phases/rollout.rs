@@ -21,10 +21,11 @@ use crate::run::components::Deploy;
 use crate::run::coordinator::{POLL_INTERVAL, Run};
 use crate::run::result::Halt;
 use crate::run::startup_errors::startup_error;
-use crate::run::world::TICK;
+use crate::run::world::{Down, TICK};
 
 /// How long an instance may take to finish its requests before it gets SIGTERM.
 const DRAIN_MAX: u64 = 10 * SECOND;
+const STOP_AT_FULL_PACE: u64 = 200 * MS;
 /// Slow clients get extra time to send this many requests after each change.
 const SOAK_REQUESTS: u32 = 6;
 const SOAK_EXTRA: u64 = 5 * SECOND;
@@ -150,6 +151,33 @@ fn roll_out(
     step: &DeployStep,
     instances: &[(HostId, usize)],
 ) -> Result<(), Halt> {
+    let system = run.system;
+    let service_of = |(host, _): &(HostId, usize)| system.hosts[*host].program;
+
+    for instances in instances.chunk_by(|one, next| service_of(one) == service_of(next)) {
+        let (service, (_, version)) = (service_of(&instances[0]), instances[0]);
+        for task in system.pre_start_steps(service) {
+            let host = system.programs[task].hosts[0];
+            run.world.hosts[host].version = version;
+            migrate(run, step, Some(host))?;
+        }
+
+        replace(run, step, instances)?;
+
+        let dependents = system.restarted_with(service).into_iter();
+        let hosts = dependents.flat_map(|id| system.programs[id].hosts.iter().copied());
+        let running = hosts.filter(|host| run.world.hosts[*host].down != Some(Down::Finished));
+        let unchanged = Vec::from_iter(running.map(|host| (host, run.world.hosts[host].version)));
+        replace(run, step, &unchanged)?;
+    }
+    Ok(())
+}
+
+fn replace(
+    run: &mut Run<'_>,
+    step: &DeployStep,
+    instances: &[(HostId, usize)],
+) -> Result<(), Halt> {
     for &(host, version) in instances {
         drain(run, host)?;
         let (stopped, previous) = (run.world.now(), run.world.hosts[host].version);
@@ -164,7 +192,9 @@ fn roll_out(
 }
 
 fn drain(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
-    serve_until(run, run.system.recovery, |run| run.world.hosts[host].is_healthy())?;
+    serve_until(run, run.system.recovery, |run| {
+        run.world.hosts[host].is_healthy() || has_ended(run, host)
+    })?;
     finish_requests(run, host, DRAIN_MAX)
 }
 
@@ -181,14 +211,38 @@ fn restart(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
     const ATTEMPTS: u64 = 3;
     let boots = run.world.hosts[host].boots;
     if run.world.hosts[host].is_running {
-        run.world.terminate(host);
-        serve_until(run, u64::MAX, |run| !run.world.hosts[host].is_running)?;
+        stop(run, host)?;
+        run.world.start(host);
+    } else if has_ended(run, host) {
         run.world.start(host);
     }
     let gave_up = |run: &Run<'_>| {
         run.world.hosts[host].boots >= boots + ATTEMPTS && !run.world.hosts[host].is_running
     };
-    serve_until(run, run.system.recovery, |run| run.world.hosts[host].is_ready || gave_up(run))
+    serve_until(run, run.system.recovery, |run| {
+        run.world.hosts[host].is_available() || has_ended(run, host) || gave_up(run)
+    })
+}
+
+fn stop(run: &mut Run<'_>, host: HostId) -> Result<(), Halt> {
+    let has_stopped = |run: &Run<'_>| !run.world.hosts[host].is_running;
+    run.world.terminate(host);
+    if run.world.lifecycle(host).is_none() {
+        return serve_until(run, u64::MAX, has_stopped);
+    }
+
+    // Many containers ignore their signal, and a grace period at full pace is expensive.
+    if !run.poll(STOP_AT_FULL_PACE, has_stopped)? {
+        run.set_pace(0, SECOND);
+        serve_until(run, u64::MAX, has_stopped)?;
+        run.set_pace(0, 0);
+    }
+    Ok(())
+}
+
+/// Whether a Compose service has exited, and only an operator can start it again.
+fn has_ended(run: &Run<'_>, host: HostId) -> bool {
+    matches!(run.world.hosts[host].down, Some(Down::Finished | Down::Failed))
 }
 
 fn soak(run: &mut Run<'_>, step: &DeployStep) -> Result<(), Halt> {

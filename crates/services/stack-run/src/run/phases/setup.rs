@@ -1,16 +1,19 @@
 //! Runs the one-time setup, whose disks every run starts from.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::config::{Command, Container, Program, Role, System};
+use splitbrain_stack_model::config::{Command, Container, Lifecycle, Program, Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
-use super::startup::bring_up;
-use crate::backend::{Backend, Disks};
+use super::startup::{bring_up, start_stubs};
+use super::{services, tasks};
+use crate::backend::{Backend, Disks, FirstStart};
 use crate::check::{cause, hidden_errors};
 use crate::record::logs::LogFiles;
 use crate::run::coordinator::{Environment, Run};
@@ -30,6 +33,8 @@ pub struct SetupResult {
     pub called_stubs: Vec<ProgramId>,
     /// A fingerprint of everything that it asked a server to write.
     pub writes: u64,
+    /// For each host, up to the last machine.
+    pub first_starts: Vec<FirstStart>,
 }
 
 impl SetupResult {
@@ -53,31 +58,27 @@ pub fn set_up(
 ) -> Result<SetupResult, Halt> {
     let recipe = Recipe::fault_free(environment.system.file.clone(), SETUP_SEED);
     let mut run = Run::new(environment, &recipe, backend);
+    run.world.is_setup = true;
     run_steps(&mut run, disks).map_err(|halt| with_logs(&run.world, halt))?;
     let (duration, logs) =
         (run.world.now().next_multiple_of(SECOND), run.world.record.log_files(run.system));
     let mut warnings = Vec::from_iter(run.world.warnings.remove(&Warning::HiddenError));
-    let bypassed = run.world.warnings.iter().filter(|it| matches!(it.0, Warning::Bypassed(_)));
-    warnings.extend(bypassed.map(|it| it.1.clone()));
+    let is_lasting =
+        |warning: &Warning| matches!(warning, Warning::Bypassed(_) | Warning::Lifecycle(_));
+    warnings.extend(run.world.warnings.iter().filter(|it| is_lasting(it.0)).map(|it| it.1.clone()));
     warnings.iter_mut().for_each(|it| run.world.record.secrets.hide(it));
     let called_stubs = run.world.record.called_stubs(run.system);
     let writes = run.world.record.calls.iter().filter(|call| call.may_write());
     let writes = Fingerprint::of(&Vec::from_iter(writes.map(|call| (&call.text, &call.payload)))).0;
-    Ok(SetupResult { duration, warnings, logs, called_stubs, writes })
+    let machines = run.system.hosts_in(Role::Machine);
+    let first_starts = machines.map(|host| run.world.hosts[host].first_start).collect();
+    Ok(SetupResult { duration, warnings, logs, called_stubs, writes, first_starts })
 }
 
 fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
     let system = run.system;
-    for (at, program) in system.programs.iter_enumerated() {
-        let is_step = program.role == Role::Setup;
-        let Some(command) = program.setup.as_ref().or(is_step.then_some(&program.command)) else {
-            continue;
-        };
-        let presets = if is_step { presets_for(system, at) } else { Vec::new() };
-        bring_up(run, &[presets, program.needs.clone()].concat())?;
-        take_over_volumes(run, program)?;
-        program.hosts.iter().copied().try_for_each(|host| complete(run, host, command))?;
-    }
+    let mut begun = BTreeSet::new();
+    system.programs.keys().try_for_each(|program| run_step(run, program, &mut begun))?;
     // Otherwise, every run would repeat what an entrypoint does on its first start.
     let is_container =
         |program: &Program| program.role == Role::Machine && program.container.is_some();
@@ -85,16 +86,17 @@ fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
     let containers = Vec::from_iter(containers);
     if !containers.is_empty() {
         bring_up(run, &containers)?;
+        services::await_tasks(run, &containers)?;
     }
     // Replicas get the last changes.
     run.advance(100 * MS)?;
+    run.world.begin_shutdown();
     for program in system.programs.iter().rev() {
-        let running = Vec::from_iter(
-            program.hosts.iter().copied().filter(|it| run.world.hosts[*it].is_running),
-        );
-        for host in running {
-            run.world.terminate(host);
-            run.wait_for_exit(host, STEP_MAX)?;
+        for &host in &program.hosts {
+            if run.world.hosts[host].is_running {
+                run.world.terminate(host);
+                run.wait_for_exit(host, STEP_MAX)?;
+            }
         }
     }
     for host in system.hosts_in(Role::Machine).filter(|it| run.world.hosts[*it].boots > 0) {
@@ -107,6 +109,39 @@ fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
         run.world.backend.save(host, &disks.saved(host)).map_err(failed)?;
     }
     Ok(())
+}
+
+/// Runs a step or a machine's own setup command, unless it has already begun.
+fn run_step(run: &mut Run<'_>, id: ProgramId, begun: &mut BTreeSet<ProgramId>) -> Result<(), Halt> {
+    let (system, program) = (run.system, &run.system.programs[id]);
+    let is_step = program.role == Role::Setup;
+    let command = program.setup.as_ref().or(is_step.then_some(&program.command));
+    let Some(command) = command.filter(|_| begun.insert(id)) else { return Ok(()) };
+
+    // A preset that the step may not even use has to wait for its own tasks.
+    let mut needs = if is_step { presets_for(system, id) } else { Vec::new() };
+    if system.named_by(program).is_empty() {
+        needs.retain(|preset| tasks::unstarted_before(&run.world, *preset).is_empty());
+    }
+    needs.extend(&program.needs);
+    needs.retain(|need| !program.dependents.contains(&system.programs[*need].name));
+
+    for &need in &needs {
+        for task in tasks::unstarted_before(&run.world, need) {
+            run_step(run, task, begun)?;
+        }
+    }
+
+    if program.lifecycle.is_some() {
+        start_stubs(run);
+        services::prepare(run, program, &needs)?;
+    } else {
+        bring_up(run, &needs)?;
+        services::await_tasks(run, &needs)?;
+    }
+
+    take_over_volumes(run, program)?;
+    program.hosts.iter().copied().try_for_each(|host| complete(run, host, command))
 }
 
 /// Stops the machines that share a volume with a step, so that the two can exchange files.
@@ -141,7 +176,6 @@ fn presets_for(system: &System, step: ProgramId) -> Vec<ProgramId> {
         .programs
         .keys()
         .filter(|at| system.programs[*at].preset.is_some() && is_wanted(*at))
-        .filter(|at| !system.programs[step].dependents.contains(&system.programs[*at].name))
         .collect()
 }
 
@@ -150,8 +184,15 @@ fn complete(run: &mut Run<'_>, host: HostId, command: &Command) -> Result<(), Ha
     if run.world.initialize_disk(host, command) {
         return Ok(());
     }
-    run.world.boot(host, Some(command));
-    run.wait_for_exit(host, STEP_MAX)?;
+
+    let task = run.world.lifecycle(host).filter(|_| run.system.role(host) == Role::Setup);
+    if let Some(lifecycle) = task {
+        tasks::run_task(run, host, lifecycle, command, STEP_MAX)?;
+    } else {
+        run.world.boot(host, Some(command));
+        run.wait_for_exit(host, STEP_MAX)?;
+    }
+
     match run.world.hosts[host].exit.clone() {
         Some(exit) if exit.is_success => {
             check_hidden_errors(run, host)?;
@@ -159,6 +200,10 @@ fn complete(run: &mut Run<'_>, host: HostId, command: &Command) -> Result<(), Ha
             shared
                 .and_then(|()| run.world.backend.share_bytecode())
                 .map_err(|error| Halt::error(error.to_string()))
+        }
+        Some(exit) if task.is_some_and(Lifecycle::is_optional) => {
+            run.world.go_on_without(host, &exit.to_string());
+            Ok(())
         }
         Some(exit) => Err(startup_error(&run.world, host, &format!("{exit} during setup"))),
         None => Err(startup_error(

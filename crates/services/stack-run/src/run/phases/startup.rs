@@ -5,13 +5,17 @@ use splitbrain_stack_model::ids::ProgramId;
 use splitbrain_stack_model::time::MS;
 
 use super::cluster::wait_until_formed;
+use super::services;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
-use crate::run::startup_errors::{not_ready, startup_error, startup_timeout};
+use crate::run::startup_errors::{not_ready, startup_error};
+use crate::run::world::startup_timeout;
 
 pub(super) fn bring_up_all(run: &mut Run<'_>) -> Result<(), Halt> {
     let machines = run.system.programs.iter_enumerated().filter(|it| it.1.role == Role::Machine);
-    bring_up(run, &Vec::from_iter(machines.map(|it| it.0)))?;
+    let machines = Vec::from_iter(machines.map(|it| it.0));
+    bring_up(run, &machines)?;
+    services::await_tasks(run, &machines)?;
     run.advance(run.recipe.start_delay_ms.saturating_mul(MS))?;
     if run.recipe.awaits_cluster { wait_until_formed(run) } else { Ok(()) }
 }
@@ -20,6 +24,10 @@ pub(super) fn bring_up_all(run: &mut Run<'_>) -> Result<(), Halt> {
 pub(super) fn bring_up(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Halt> {
     start_stubs(run);
     let all = &run.system.programs;
+    if all.iter().any(|program| program.lifecycle.is_some()) {
+        return services::bring_up(run, programs);
+    }
+
     for program in programs.iter().map(|it| &all[*it]) {
         if !run.world.hosts[program.hosts[0]].is_running {
             bring_up(run, &program.needs)?;

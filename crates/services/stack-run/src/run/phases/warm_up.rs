@@ -62,10 +62,10 @@ fn start_one_of_each(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Ha
         let (program, host) = (&system.programs[id], system.programs[id].hosts[0]);
         if program.preset.is_some() {
             bring_up(run, &[id])?;
-        } else if !run.world.hosts[host].is_running {
+        } else if !run.world.hosts[host].is_running && run.world.hosts[host].down.is_none() {
             start_one_of_each(run, &program.needs)?;
             run.world.start(host);
-            run.until(system.recovery, |run| run.world.hosts[host].is_ready)?;
+            run.until(system.recovery, |run| run.world.hosts[host].is_available())?;
         }
     }
     Ok(())

@@ -9,6 +9,8 @@ use splitbrain_core::Key;
 use splitbrain_stack_model::ids::HostId;
 use typed_index_collections::TiVec;
 
+use crate::backend::FirstStart;
+
 pub(crate) type Hosts = TiVec<HostId, Host>;
 
 #[derive(Default)]
@@ -39,8 +41,30 @@ pub(crate) struct Host {
     pub(crate) extra_args: Vec<OsString>,
     pub release: Release,
     pub started: u64,
-    /// In a live run, the delay before its last automatic restart.
+    /// In a live run or under a restart policy, the delay before its last automatic restart.
     pub(crate) backoff: u64,
+    /// How often its restart policy has restarted it since an operator last started it.
+    pub(crate) restarts: u32,
+    pub(crate) down: Option<Down>,
+    /// Whether it was ready when it last exited.
+    pub(crate) was_ready: bool,
+    /// Whether Docker would call it healthy, once that is known.
+    pub(crate) health: Option<bool>,
+    /// Whether its `post_start` hooks have succeeded, once they have ended.
+    pub(crate) post_start: Option<bool>,
+    pub(crate) first_start: FirstStart,
+}
+
+/// Why a Compose service is not running, if it has exited on its own.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Down {
+    /// Its restart policy will start it again.
+    Restarting,
+    /// The same, but it is a task that has succeeded.
+    Repeating,
+    Finished,
+    /// It should be running, but its restart policy leaves it down.
+    Failed,
 }
 
 /// What the operator of a live run has deployed to a host.
@@ -77,12 +101,22 @@ impl Host {
         self.stop();
         self.boots += 1;
         self.has_listened = false;
+        (self.down, self.health, self.post_start) = (None, None, None);
         (self.is_running, self.may_exit, self.exit) = (true, may_exit, None);
         (self.is_powered_off, self.uses_preset) = (false, false);
     }
 
     pub(super) const fn stop(&mut self) {
         (self.is_running, self.is_ready, self.paused_until) = (false, false, None);
+    }
+
+    pub(super) const fn on_ready(&mut self) {
+        self.is_ready |= self.is_running && !self.may_exit;
+    }
+
+    /// Whether it is ready, or is a task that has done its work.
+    pub(crate) const fn is_available(&self) -> bool {
+        self.is_ready || matches!(self.down, Some(Down::Finished | Down::Repeating))
     }
 
     /// Whether a load balancer sends it connections.

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use splitbrain_core::Key;
-use splitbrain_machine::container::{HealthCheck, Listens, Readiness};
+use splitbrain_machine::container::{HealthCheck, LifecycleHooks, Listens, Readiness};
 use splitbrain_stack_model::config::{
     Command, Container, Field, Installed, Own, Placeholder, Role, System, Target, Template, Version,
 };
@@ -84,7 +84,9 @@ impl Launcher<'_> {
                 root: container.root(),
                 user: *user,
                 stop_signal: stop_signal.clone(),
+                is_pid_one: false,
                 readiness,
+                hooks: LifecycleHooks::default(),
             }),
         }
     }
@@ -101,17 +103,15 @@ impl Launcher<'_> {
         if program.role != Role::Machine || program.ready_log.is_some() {
             return None;
         }
-        let own_check = program.ready_run.as_ref().map(|line| HealthCheck {
-            command: container.command_for(&self.fill(line)),
-            interval: SECOND,
-            timeout: self.system.recovery,
+        let own_check = program.ready_run.as_ref().map(|line| {
+            HealthCheck::new(container.command_for(&self.fill(line)), self.system.recovery)
         });
         let health_check = own_check.or(container.health_check.clone());
         // A server usually logs that it is ready, which ends this wait.
         let delay = if program.preset.is_some() && health_check.is_none() { SECOND } else { 0 };
         let listens =
             if program.listens { Listens::On(program.default_port()) } else { Listens::Perhaps };
-        Some(Readiness { listens, delay, health_check })
+        Some(Readiness { listens, delay, health_check, reports_health: false, timeout: None })
     }
 
     fn fill(&self, template: &Template) -> String {

@@ -3,12 +3,12 @@
 use std::ffi::OsString;
 
 use splitbrain_core::DiskLoss;
-use splitbrain_stack_model::config::{Command, Role};
+use splitbrain_stack_model::config::{Command, RestartPolicy, Role};
 use splitbrain_stack_model::ids::{HostId, Side};
-use splitbrain_stack_model::time::SECOND;
+use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::World;
-use super::hosts::key;
+use super::hosts::{Down, key};
 use super::launch::{Launcher, learn_secrets};
 use super::output::Output;
 use crate::backend::hooks;
@@ -19,11 +19,17 @@ use crate::run::result::Halt;
 
 /// How long a program has to exit after SIGTERM.
 const GRACE_PERIOD: u64 = 10 * SECOND;
+/// Compose would wait forever for `pre_stop` hooks.
+const PRE_STOP_MAX: u64 = 60 * SECOND;
+const DEPENDENCY_POLL_INTERVAL: u64 = 100 * MS;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ProcessTimer {
     Start,
     Kill,
+    /// A start by the restart policy.
+    Restart,
+    StartInOrder,
 }
 
 impl World<'_> {
@@ -32,9 +38,32 @@ impl World<'_> {
         if self.is_live && (self.hosts[host].is_running || self.hosts[host].is_retired) {
             return;
         }
+        self.hosts[host].restarts = 0;
+        if !self.is_live {
+            self.hosts[host].backoff = 0;
+        }
+
         let program = self.system.program(host);
         self.boot(host, None);
         self.hosts[host].is_ready = !program.reports_readiness() && !program.listens;
+    }
+
+    /// Starts a host after a fault. An operator would not start a service that has no restart
+    /// policy while its dependencies are down.
+    pub(crate) fn start_in_order(&mut self, host: HostId) {
+        let has_one_chance = self.lifecycle(host).is_some_and(|it| it.restart == RestartPolicy::No);
+
+        if has_one_chance && !self.is_live && self.lacks_dependency(host) {
+            self.set_timer(host, DEPENDENCY_POLL_INTERVAL, ProcessTimer::StartInOrder);
+        } else {
+            self.start(host);
+        }
+    }
+
+    pub(crate) fn lacks_dependency(&self, host: HostId) -> bool {
+        let needs = self.system.program(host).needs.iter();
+        let mut needed = needs.flat_map(|id| &self.system.programs[*id].hosts);
+        needed.any(|other| !self.hosts[*other].is_available() && !self.hosts[*other].is_retired)
     }
 
     /// Starts a host's setup command if one is given, and otherwise its program.
@@ -58,6 +87,9 @@ impl World<'_> {
             Some(command) => launcher.launch(command, boots),
             None => launcher.launch_version(self.hosts[host].version, boots),
         };
+        if setup.is_none() {
+            self.apply_lifecycle(host, &mut launch);
+        }
         launch.is_interactive = std::mem::take(&mut self.hosts[host].is_interactive)
             || program.keeps_stdin_open && setup.is_none();
         if program.role == Role::Check && !launch.is_interactive {
@@ -118,9 +150,21 @@ impl World<'_> {
 
     pub(crate) fn terminate(&mut self, host: HostId) {
         (self.hosts[host].may_exit, self.hosts[host].is_ready) = (true, false);
-        let grace_period = self.container(host).and_then(|container| container.grace_period);
-        self.set_timer(host, grace_period.unwrap_or(GRACE_PERIOD), ProcessTimer::Kill);
+
+        if self.container(host).is_some_and(|container| !container.hooks.pre_stop.is_empty()) {
+            self.set_timer(host, PRE_STOP_MAX + self.grace_period(host), ProcessTimer::Kill);
+        } else {
+            self.start_grace_period(host);
+        }
         self.backend.signal(host, Signal::Terminate);
+    }
+
+    pub(super) fn start_grace_period(&mut self, host: HostId) {
+        self.set_timer(host, self.grace_period(host), ProcessTimer::Kill);
+    }
+
+    fn grace_period(&self, host: HostId) -> u64 {
+        self.container(host).and_then(|container| container.grace_period).unwrap_or(GRACE_PERIOD)
     }
 
     pub(crate) fn kill(&mut self, host: HostId, loss: DiskLoss) {
@@ -174,10 +218,22 @@ impl World<'_> {
         self.set_timer(host, delay, ProcessTimer::Start);
     }
 
+    /// Restarts a Compose service, unless it is no longer down for that reason by then.
+    pub(crate) fn restart_after(&mut self, host: HostId, delay: u64, down: Down) {
+        self.hosts[host].down = Some(down);
+        self.set_timer(host, delay, ProcessTimer::Restart);
+    }
+
+    /// How long it takes until the restart policies have started everything that is waiting.
+    pub(crate) fn longest_backoff(&self) -> u64 {
+        let restarts = self.timers.iter().filter(|(_, timer, ..)| *timer == ProcessTimer::Restart);
+        restarts.map(|(time, ..)| time.saturating_sub(self.now())).max().unwrap_or(0)
+    }
+
     /// Makes every delayed start happen within this time.
     pub(crate) fn start_pending_within(&mut self, limit: u64) {
-        let (now, starts) =
-            (self.now(), self.timers.extract_if(.., |it| it.1 == ProcessTimer::Start));
+        let now = self.now();
+        let starts = self.timers.extract_if(.., |(_, timer, ..)| *timer != ProcessTimer::Kill);
         for (time, timer, host, boots) in Vec::from_iter(starts) {
             self.timers.insert((time.clamp(now, now + limit), timer, host, boots));
         }
@@ -190,6 +246,13 @@ impl World<'_> {
     pub(crate) fn on_timer(&mut self) {
         match self.timers.pop_first().filter(|&(.., host, boots)| self.hosts[host].boots == boots) {
             Some((_, ProcessTimer::Start, host, _)) => self.start(host),
+            Some((_, ProcessTimer::StartInOrder, host, _)) => self.start_in_order(host),
+            Some((_, ProcessTimer::Restart, host, _))
+                if matches!(self.hosts[host].down, Some(Down::Restarting | Down::Repeating)) =>
+            {
+                self.hosts[host].restarts += 1;
+                self.boot(host, None);
+            }
             Some((_, ProcessTimer::Kill, host, _)) if self.hosts[host].is_running => {
                 self.record.log(host, EntryKind::Exited(ExitCause::IgnoredSigterm));
                 self.kill(host, DiskLoss::KeepAll);

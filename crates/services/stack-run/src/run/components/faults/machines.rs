@@ -12,7 +12,7 @@ use splitbrain_stack_model::time::MS;
 use super::{Hit, Undo};
 use crate::backend::Signal;
 use crate::record::{EntryKind, ExitCause, FaultEffect};
-use crate::run::world::{Endpoint, World, key};
+use crate::run::world::{Down, Endpoint, World, key};
 
 const POWER_CUT_LOSSES: [DiskLoss; 4] =
     [DiskLoss::LoseAll, DiskLoss::LoseAll, DiskLoss::KeepPrefix(1), DiskLoss::Torn(0)];
@@ -103,20 +103,33 @@ impl RollingRestart {
     pub(super) fn advance(&mut self, world: &mut World<'_>) -> Option<FaultId> {
         let &(fault, host) = self.queue.front()?;
         let state = &world.hosts[host];
+        let has_failed = state.down == Some(Down::Failed);
         match self.stopped_boot {
             None if state.is_healthy() => {
                 self.stopped_boot = Some(state.boots);
                 world.terminate(host);
             }
+            None if has_failed => {
+                self.stopped_boot = Some(state.boots);
+                world.start(host);
+            }
+            // A task has nothing to restart.
+            None if state.is_available() && !state.is_running => {
+                return self.finish_instance(fault);
+            }
             Some(boots) if state.boots == boots && !state.is_running => world.start(host),
-            Some(boots) if state.boots > boots && state.is_ready => {
-                self.stopped_boot = None;
-                self.queue.pop_front();
-                return self.queue.iter().all(|it| it.0 != fault).then_some(fault);
+            Some(boots) if state.boots > boots && (state.is_available() || has_failed) => {
+                return self.finish_instance(fault);
             }
             _ => {}
         }
         None
+    }
+
+    fn finish_instance(&mut self, fault: FaultId) -> Option<FaultId> {
+        self.stopped_boot = None;
+        self.queue.pop_front();
+        self.queue.iter().all(|it| it.0 != fault).then_some(fault)
     }
 }
 

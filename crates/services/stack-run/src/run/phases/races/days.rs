@@ -60,7 +60,9 @@ pub(super) fn plan(driver: &mut Driver<'_, '_>) -> Vec<Pair> {
     let services = || system.programs.iter_enumerated().filter(|(_, program)| program.is_service());
     let has_idle_worker = services().any(|(id, program)| {
         let mut calls = record.calls.iter().filter(|call| call.is_work());
-        !program.listens && !calls.any(|call| call.kind.from == id)
+        !run.world.listens(program.hosts[0])
+            && run.world.hosts[program.hosts[0]].down.is_none()
+            && !calls.any(|call| call.kind.from == id)
     });
     let has_unused_stub = record.called_stubs(system).len() < system.stubs().count();
     let shortest_period = activity.shortest_period();

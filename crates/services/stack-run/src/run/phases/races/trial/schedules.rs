@@ -139,8 +139,9 @@ impl TrialRun<'_, '_, '_> {
         let workers = system
             .programs
             .iter()
-            .filter(|it| it.is_service() && !it.listens)
+            .filter(|it| it.is_service() && !self.driver.run.world.listens(it.hosts[0]))
             .flat_map(|it| &it.hosts);
+        let workers = Vec::from_iter(workers).into_iter();
         self.driver.run.holds.traps.extend(workers.map(|it| gate(None, Some(*it))));
         let id = self.start(A);
         self.driver.run.until(self.patience(A), |run| has_response(run, id))?;
