@@ -1,6 +1,10 @@
 //! What a Compose file means. Every service runs in a BusyBox image, so no engine is needed.
 
 // Declare each file of tests as `#[path = "compose/NAME.rs"] mod NAME;`.
+#[path = "compose/keys.rs"]
+mod keys;
+#[path = "compose/settings.rs"]
+mod settings;
 
 use std::path::PathBuf;
 use std::process::Command;

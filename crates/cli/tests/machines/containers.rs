@@ -153,7 +153,7 @@ services:
 volumes: { pages: }
 secrets: { word: { file: word.txt } }
 "#;
-    let config = "compose = 'compose.yaml'\nclients.client = { in = 'worker', run = 'wget -qO- web.1 | grep sesame' }";
+    let config = "compose = 'compose.yaml'\ntest.ignore-keys = ['*.mem_limit', 'web.1.volumes:/var/run/docker.sock']\nclients.client = { in = 'worker', run = 'wget -qO- web.1 | grep sesame' }";
     let here = project(
         "mounts",
         &[("compose.yaml", compose), ("system.toml", config), ("word.txt", "sesame")],
@@ -161,8 +161,7 @@ secrets: { word: { file: word.txt } }
     sh(&here, "mkdir notes && echo original > notes/note");
     let gaps = [
         "files that web-1, worker and client exchange through the volume pages",
-        "web.1 with /var/run/docker.sock: no socket or device is ever mounted",
-        "web-1 with `mem_limit`",
+        "the effect of web.1.mem_limit and web.1.volumes:/var/run/docker.sock",
     ];
     check(&here, "splitbrain sim system.toml --seed 0", 0, &gaps);
     assert_eq!(read(here.join("notes/note")), "original\n");
