@@ -34,6 +34,13 @@ pub struct Mount {
 pub enum Source {
     /// A directory on the machine's disk.
     Volume { name: String, initial: Initial },
+    /// A file or directory in the [shared storage](crate::storage).
+    Shared {
+        /// The name of its store, followed by its path in that store.
+        place: PathBuf,
+        /// The host's file or directory that it started as.
+        origin: Option<PathBuf>,
+    },
     /// A copy-on-write view of a directory of the host.
     Directory(PathBuf),
     /// A copy of a file of the host.
@@ -51,6 +58,8 @@ pub enum Initial {
     /// The image's directory at the volume's path.
     Image(PathBuf),
     CopyOf(PathBuf),
+    /// Nothing. The volume stands for this directory of the host, which is missing or empty.
+    Missing(PathBuf),
 }
 
 /// How a program runs in a container.
@@ -178,12 +187,19 @@ impl Root {
 impl Source {
     pub fn host_path(&self) -> Option<&Path> {
         match self {
-            Self::Directory(path)
-            | Self::File(path)
-            | Self::Volume { initial: Initial::Image(path) | Initial::CopyOf(path), .. } => {
-                Some(path)
-            }
-            Self::Volume { .. } | Self::Text(_) | Self::Temporary => None,
+            Self::Directory(path) | Self::File(path) => Some(path),
+            Self::Volume { initial, .. } => initial.host_path(),
+            Self::Shared { origin, .. } => origin.as_deref(),
+            Self::Text(_) | Self::Temporary => None,
+        }
+    }
+}
+
+impl Initial {
+    pub fn host_path(&self) -> Option<&Path> {
+        match self {
+            Self::Image(path) | Self::CopyOf(path) => Some(path),
+            Self::Empty | Self::Missing(_) => None,
         }
     }
 }

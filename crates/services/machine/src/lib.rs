@@ -29,9 +29,11 @@ pub mod network_view;
 mod preflight;
 pub mod pyc;
 mod saved_by;
+pub mod shared_files;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub mod sqlite;
 mod stage;
+pub mod storage;
 mod subject;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod supervisor;

@@ -26,7 +26,7 @@ impl Machine {
     /// Starts a supervisor. The kernel kills it when the calling thread exits.
     pub fn new(setup: &Setup) -> Result<Self, String> {
         let failed = |error| format!("failed to start a simulated machine: {error}");
-        let mut machine = Self::spawn().map_err(failed)?;
+        let mut machine = Self::spawn(stage::UNSHARE).map_err(failed)?;
         match machine.ask(&(setup, log_path(setup))).effects.pop() {
             Some(MachineEvent::Broken(reason)) => Err(reason),
             _ => Ok(machine),
@@ -46,8 +46,8 @@ impl Machine {
         wire::read(&mut self.reports).unwrap_or_else(|_| Report::broken(reason.into()))
     }
 
-    fn spawn() -> io::Result<Self> {
-        let mut command = stage::first(stage::UNSHARE)?;
+    pub(crate) fn spawn(stage: &str) -> io::Result<Self> {
+        let mut command = stage::first(stage)?;
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let reports = BufReader::new(child.stdout.take().expect("stdout is piped"));
         Ok(Self { orders: child.stdin.take(), reports, child })

@@ -19,7 +19,10 @@ pub(crate) const UNSHARE: &str = "unshare";
 pub(crate) const SUPERVISE: &str = "supervise";
 pub(crate) const LAUNCH: &str = "launch";
 
-// Their counterparts in the preflight check.
+/// The process that holds the [shared storage](crate::storage).
+pub(crate) const STORE: &str = "store";
+
+// The counterparts of a machine's stages in the preflight check.
 pub(crate) const PROBE_UNSHARE: &str = "probe-unshare";
 pub(crate) const PROBE_SUPERVISE: &str = "probe-supervise";
 pub(crate) const PROBE_LAUNCH: &str = "probe-launch";

@@ -13,6 +13,7 @@ mod channel;
 mod clock;
 mod databases;
 mod descriptor;
+mod durability;
 mod effects;
 mod fs;
 mod kernel;
@@ -24,6 +25,7 @@ mod probes;
 mod readiness;
 mod scheduler;
 mod stdio;
+mod storage;
 mod syscall;
 mod time_slices;
 mod timers;
@@ -67,6 +69,7 @@ pub(crate) fn main(name: &str, args: &[OsString]) -> ExitCode {
         stage::UNSHARE => unshare(),
         stage::SUPERVISE => supervise(),
         stage::LAUNCH => launcher::launch(args),
+        stage::STORE => storage::serve(),
         stage::PROBE_UNSHARE => probes::unshare(),
         stage::PROBE_SUPERVISE => probes::supervise(),
         stage::PROBE_LAUNCH => probes::launch(),
@@ -75,7 +78,7 @@ pub(crate) fn main(name: &str, args: &[OsString]) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
     // If this fails too, the parent is gone and there is nobody to tell.
     _ = match name {
-        stage::UNSHARE | stage::SUPERVISE => {
+        stage::UNSHARE | stage::SUPERVISE | stage::STORE => {
             wire::write(&mut io::stdout(), &Report::broken(format!("{error:#}")))
         }
         _ => writeln!(io::stderr(), "error: {error:#}"),
@@ -115,7 +118,7 @@ impl Supervisor {
     fn handle(&mut self, Order { synced, acks, what }: Order) -> Result<Report> {
         let mut report = Report::default();
         let reports_effects = matches!(what, What::Run { .. } | What::Crash { .. });
-        self.kernel.disk.complete_syncs(synced);
+        self.kernel.complete_syncs(synced)?;
         acks.iter().for_each(|ack| self.kernel.network.acknowledge(ack));
         self.kernel.forget_closed_sockets();
         match what {
@@ -138,6 +141,10 @@ impl Supervisor {
             What::Suspend(now) => self.suspension.begin(now),
             What::Unsuspend(now) => self.suspension.end(now),
             What::SetDiskFull(is_full) => self.kernel.disk.is_full = is_full,
+            What::Notify(notices) => {
+                self.kernel.metadata.apply(&notices);
+                self.kernel.generation += 1;
+            }
             What::Install(program) => self.program = Some(program),
             What::Save(directory) => self.kernel.save_disk(&directory)?,
             What::SaveBytecode => {
@@ -155,6 +162,8 @@ impl Supervisor {
         }
         if reports_effects {
             report.effects = self.kernel.effects.take();
+            report.notices = self.kernel.take_notices();
+            report.has_run = std::mem::take(&mut self.scheduler.has_run);
         }
         Ok(report)
     }
@@ -162,6 +171,9 @@ impl Supervisor {
     fn run(&mut self, now: u64, wall: u64, input: Input) -> Result<Option<u64>> {
         if matches!(input, Input::Boot { .. } | Input::Stop) {
             self.suspension.end(now);
+        }
+        if let Some(storage) = &mut self.kernel.storage {
+            storage.advance(now)?;
         }
         let (kernel, now) = (&mut self.kernel, self.suspension.machine_time(now));
         kernel.clock.synchronize(now, wall);
@@ -267,6 +279,7 @@ impl Supervisor {
         let kernel = &mut self.kernel;
         kernel.threads.kill_all()?;
         kernel.timers = Timers::default();
+        kernel.storage.iter_mut().for_each(storage::Client::forget_programs);
         kernel.startup = None;
         kernel.hook_stdio = Stdio::default();
         self.lifecycle = Lifecycle::default();

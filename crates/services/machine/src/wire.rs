@@ -15,6 +15,7 @@ use crate::container::{Process, Progress, Root};
 use crate::hooks::{Hooks, Observation, StackFrame, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
 use crate::network_view::NetworkView;
+use crate::shared_files::{FileChange, Notice};
 
 /// The data directory on a machine's disk.
 pub const DISK: &str = "/tmp/splitbrain-disk";
@@ -72,6 +73,8 @@ pub struct Setup {
     pub roots: Vec<Root>,
     /// A directory with the contents of the volumes that the disk does not have yet.
     pub volumes: Option<PathBuf>,
+    /// The socket of the [shared storage](crate::storage), if one of its containers mounts that.
+    pub storage: Option<PathBuf>,
 }
 
 /// Replaces [`Setup::command`] for later boots.
@@ -136,6 +139,8 @@ pub enum What {
     ReportFileOperations,
     /// Fill in [`Report::databases`].
     ReportSqliteChanges,
+    /// Other machines have used the shared storage. The next `Run` retries the blocked calls.
+    Notify(Vec<Notice>),
     Install(Program),
     /// Copy the disk into this new directory.
     Save(PathBuf),
@@ -186,6 +191,12 @@ pub struct Report {
     pub waiting: Vec<Waiting>,
     /// The SQLite databases that may have changed since they were last reported.
     pub databases: Vec<SqliteDatabase>,
+    /// The shared files that may have changed since they were last reported.
+    pub files: Vec<FileChange>,
+    /// What the other machines with the same shared storage need to know.
+    pub notices: Vec<Notice>,
+    /// Whether any thread has made progress.
+    pub has_run: bool,
     /// If this is set, the real report follows once the simulator has responded.
     pub terminal: Option<TerminalRequest>,
 }

@@ -17,6 +17,7 @@ use super::namespaces;
 use super::net::{Network, Pacing, Services};
 use super::readiness::Startup;
 use super::stdio::Stdio;
+use super::storage::Client;
 use super::timers::{TimerId, Timers};
 use super::tracee::{FileWatcher, Native, State, Threads, Tid, procfs};
 use crate::container::Process;
@@ -34,6 +35,8 @@ pub(super) struct Kernel {
     pub(super) pacing: Pacing,
     pub(super) databases: Databases,
     pub(super) disk: Disk,
+    /// Set if the machine shares files with others.
+    pub(super) storage: Option<Client>,
     pub(super) overlays: Overlays,
     pub(super) roots: Roots,
     pub(super) listings: Listings,
@@ -63,12 +66,18 @@ impl Kernel {
         let bytecode = Bytecode::new(setup, &overlays)?;
         overlays.apply_layers_to_host(setup)?;
         let disk = Disk::new(initial_files)?;
-        let mut roots = Roots::mount(setup, &mut overlays)?;
+        let socket = setup.storage.as_ref().map(|socket| overlays.host_path(socket));
+        let mut storage = socket.as_deref().map(Client::new).transpose()?;
+        let mut mount_shared = |place: &Path| {
+            storage.as_mut().context("the machine has no shared storage")?.mount(place)
+        };
+        let mut roots = Roots::mount(setup, &mut overlays, &mut mount_shared)?;
         overlays.apply_layers_to_containers(setup)?;
         seal_read_only_roots(setup, &mut roots)?;
 
         let mut metadata = Metadata::new()?;
         metadata.add_overlays(overlays.devices());
+        metadata.add_shared(storage.iter().flat_map(|storage| storage.devices.clone()));
         Ok(Self {
             clock: Clock::new(setup.date()),
             reports_time_slices: setup.reports_time_slices,
@@ -83,6 +92,7 @@ impl Kernel {
             pacing: Pacing::default(),
             databases: Databases::default(),
             disk,
+            storage,
             roots,
             listings: Listings::default(),
             startup: None,
@@ -172,7 +182,7 @@ impl Kernel {
             let processes: BTreeMap<_, _> = alive.map(|it| (it.pid, it.tid)).collect();
             let mappings =
                 processes.into_values().flat_map(|it| procfs::shared_mappings(it, &(0..u64::MAX)));
-            mappings.filter(|it| self.metadata.is_disk(it.device)).map(|it| it.inode).collect()
+            mappings.filter(|it| self.metadata.is_own_disk(it.device)).map(|it| it.inode).collect()
         };
         Ok(self.disk.write_back(now, mapped_inodes)?)
     }

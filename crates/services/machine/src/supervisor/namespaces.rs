@@ -36,6 +36,11 @@ pub(super) fn enter_machine() -> Result<()> {
     enter(0, kinds | CloneFlags::CLONE_NEWUTS)
 }
 
+/// The shared storage runs no programs, so it only needs mounts of its own.
+pub(super) fn enter_storage() -> Result<()> {
+    enter(0, CloneFlags::CLONE_NEWNS)
+}
+
 /// Creates the namespaces that last for one boot.
 pub(super) fn enter_program() -> Result<()> {
     enter(UID, CloneFlags::CLONE_NEWIPC)

@@ -39,6 +39,8 @@ pub(super) struct Scheduler {
     pub(super) file_gate: FileGate,
     /// Whether the last run ended before all threads had blocked.
     pub(super) is_busy: bool,
+    /// Whether a thread has made progress since this was last cleared.
+    pub(super) has_run: bool,
 }
 
 impl Scheduler {
@@ -52,6 +54,7 @@ impl Scheduler {
             channel,
             file_gate: FileGate::default(),
             is_busy: false,
+            has_run: false,
         }
     }
 
@@ -75,6 +78,7 @@ impl Scheduler {
                 let round_up = |time: u64| time.checked_next_multiple_of(self.timer_slack);
                 break next_deadline(kernel).map(|time| round_up(time).unwrap_or(time));
             }
+            self.has_run = true;
             kernel.flush()?;
             if let Some(effect) = kernel.threads.termination.take() {
                 self.log(kernel.clock.now, |log| log.termination(&effect));
@@ -214,7 +218,8 @@ impl Scheduler {
         loop {
             let now = kernel.clock.now;
             let observer = self.log.as_mut().map(|log| log.at(now));
-            let mut watcher = MappingWatcher::new(&mut kernel.disk, &kernel.metadata);
+            let mut watcher =
+                MappingWatcher::new(&mut kernel.disk, kernel.storage.as_mut(), &kernel.metadata);
             let (overlays, effects) = (&mut kernel.overlays, &mut kernel.effects);
             let is_on_host = kernel.roots.current().is_none();
             let watch = |number, args| {

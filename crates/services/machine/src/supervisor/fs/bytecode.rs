@@ -84,7 +84,9 @@ impl Bytecode {
         let is_shared = |source: PathBuf| {
             !overlays.is_changed(&roots.outer_path(&source))
                 && source.metadata().is_ok_and(|file| {
-                    (metadata.is_overlay(file.dev()) || !metadata.is_private(file.dev()))
+                    let is_view =
+                        metadata.is_overlay(file.dev()) || metadata.is_shared_view(file.dev());
+                    (is_view || !metadata.is_private(file.dev()))
                         && !metadata.was_modified((&file).into())
                 })
         };

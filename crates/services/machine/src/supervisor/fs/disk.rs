@@ -15,16 +15,17 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::{self, File};
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::rc::{Rc, Weak};
 
 use anyhow::{Context, Result};
+use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
 use super::mapped::{MappedFiles, whole_pages};
 use super::sparse::{self, CHUNK, WHOLE_FILE};
-use super::undo::{Backup, Change};
+use super::undo::{Backup, Change, Naming};
 use crate::folders::tree;
 use crate::supervisor::abi::size;
 use crate::supervisor::clock::SECOND;
@@ -44,8 +45,8 @@ pub(crate) struct Disk {
     next_scan: Option<u64>,
     /// Some of the files outside the disk that programs have changed.
     outside_files: BTreeSet<PathBuf>,
-    /// [`BACKUPS`], which is outside the root of a container.
-    backups: Option<File>,
+    /// A directory like [`BACKUPS`] for each device. It may be outside the root of a container.
+    backups: BTreeMap<u64, File>,
     initial_files: Option<PathBuf>,
     /// The changes that are not durable yet, oldest first.
     log: VecDeque<Entry>,
@@ -56,11 +57,14 @@ pub(crate) struct Disk {
     open_files: BTreeMap<u64, Weak<File>>,
 }
 
-/// What a sync applies to. Files are given by their inodes.
-pub(crate) enum Scope {
+/// What a sync applies to. A disk knows its files by their inodes.
+#[derive(Serialize, Deserialize, Clone)]
+pub(crate) enum Scope<F = u64> {
     Disk,
-    File(u64),
-    Range(u64, Range<u64>),
+    File(F),
+    Range(F, Range<u64>),
+    /// A file that is not on this disk.
+    Elsewhere,
 }
 
 struct Entry {
@@ -73,7 +77,8 @@ struct Entry {
     is_mapped: bool,
 }
 
-struct PendingSync {
+#[derive(Serialize, Deserialize)]
+pub(crate) struct PendingSync {
     scope: Scope,
     /// The last change that it covers even outside its range.
     whole_file_until: u64,
@@ -83,11 +88,18 @@ struct PendingSync {
 
 impl Disk {
     pub(crate) fn new(initial_files: Option<PathBuf>) -> Result<Self> {
-        fs::create_dir(BACKUPS)?;
-        let backups = Some(File::open(BACKUPS)?);
-        let disk = Self { initial_files, backups, ..Self::default() };
+        let mut disk = Self { initial_files, ..Self::default() };
+        disk.add_backups(Path::new(BACKUPS))?;
         disk.populate()?;
         Ok(disk)
+    }
+
+    /// Creates the directory that keeps the removed files of its device.
+    pub(crate) fn add_backups(&mut self, path: &Path) -> io::Result<()> {
+        fs::create_dir_all(path)?;
+        let directory = File::open(path)?;
+        self.backups.insert(directory.metadata()?.dev(), directory);
+        Ok(())
     }
 
     /// Saves the bytes that a write or truncation is about to replace.
@@ -124,24 +136,42 @@ impl Disk {
         Ok(Change::Data { file, offset, length, old_data, old_size })
     }
 
-    pub(crate) fn after_write(&mut self, inode: u64, offset: u64, length: u64) -> io::Result<()> {
-        self.mapped.refresh(inode, &(offset..offset.saturating_add(length)))
+    /// Returns `None` if the call is going to fail, because there is nothing to remove.
+    pub(crate) fn before_naming(&mut self, naming: Naming) -> Option<Change> {
+        Some(match naming {
+            Naming::Create(path) => Change::Created(path),
+            Naming::Remove(path) => {
+                let backup = self.before_removal(&path)?;
+                Change::Removed(path, backup)
+            }
+            Naming::Rename { from, to } => {
+                let replaced = self.before_removal(&to);
+                Change::Renamed { from, to, replaced }
+            }
+        })
     }
 
     /// Backs up a directory entry that is about to be removed, if it exists.
-    pub(crate) fn before_removal(&mut self, path: &Path) -> Option<Backup> {
+    fn before_removal(&mut self, path: &Path) -> Option<Backup> {
         self.sequence += 1;
-        if fs::symlink_metadata(path).ok()?.is_dir() {
+        let file = fs::symlink_metadata(path).ok()?;
+        if file.is_dir() {
             return Some(Backup::EmptyDirectory);
         }
-        let link = fd_path(self.backups.as_ref()?).join(self.sequence.to_string());
+        let link = fd_path(self.backups.get(&file.dev())?).join(self.sequence.to_string());
         fs::hard_link(path, &link).ok().map(|()| Backup::HardLink(link))
     }
 
-    pub(crate) fn record(&mut self, change: Change, inodes: Vec<u64>, now: u64) {
+    /// Logs a change that has just been made. For a write, the file comes first in `inodes`.
+    pub(crate) fn record(&mut self, change: Change, inodes: Vec<u64>, now: u64) -> io::Result<()> {
+        if let Change::Data { offset, length, .. } = change {
+            self.mapped.refresh(inodes[0], &(offset..offset.saturating_add(length)))?;
+        }
+
         self.sequence += 1;
         let sequence = self.sequence;
         self.log.push_back(Entry { sequence, time: now, inodes, change, is_mapped: false });
+        Ok(())
     }
 
     /// Notes a change to a file that is not on the disk.
@@ -178,6 +208,7 @@ impl Disk {
             }
             Scope::File(inode) => self.scan_file(*inode, &WHOLE_FILE, now)?,
             Scope::Range(inode, range) => self.scan_file(*inode, range, now)?,
+            Scope::Elsewhere => {}
         }
         Ok(self.sequence > before)
     }
@@ -208,6 +239,14 @@ impl Disk {
     /// Starts a sync after a [`scan`](Self::scan). Returns its number, and how many changes it
     /// covers.
     pub(crate) fn start_sync(&mut self, scope: Scope) -> (u64, usize) {
+        let sync = self.plan_sync(scope);
+        let changes = self.log.iter().filter(|entry| sync.covers(entry)).count();
+        self.pending_syncs.push_back(sync);
+        (self.completed_syncs + self.pending_syncs.len() as u64, changes)
+    }
+
+    /// Decides which changes a sync that starts now covers.
+    pub(crate) fn plan_sync(&self, scope: Scope) -> PendingSync {
         let whole_file_until = match &scope {
             Scope::Range(inode, range) if self.mapped.is_tracked(*inode) => {
                 let mut calls =
@@ -216,10 +255,7 @@ impl Disk {
             }
             _ => self.sequence,
         };
-        let sync = PendingSync { scope, whole_file_until, sequence: self.sequence };
-        let changes = self.log.iter().filter(|entry| sync.covers(entry)).count();
-        self.pending_syncs.push_back(sync);
-        (self.completed_syncs + self.pending_syncs.len() as u64, changes)
+        PendingSync { scope, whole_file_until, sequence: self.sequence }
     }
 
     pub(crate) const fn has_completed(&self, sync: u64) -> bool {
@@ -230,13 +266,16 @@ impl Disk {
         for _ in 0..count {
             let Some(sync) = self.pending_syncs.pop_front() else { return };
             self.completed_syncs += 1;
-            let last = self.log.iter().rfind(|entry| !entry.is_data() && sync.covers(entry));
-            let committed = last.map_or(0, |entry| entry.sequence);
-            // Rules 1 and 2.
-            self.log.retain(|entry| {
-                !sync.covers(entry) && (entry.is_data() || entry.sequence > committed)
-            });
+            self.finish_sync(&sync);
         }
+    }
+
+    /// Rules 1 and 2.
+    pub(crate) fn finish_sync(&mut self, sync: &PendingSync) {
+        let last = self.log.iter().rfind(|entry| !entry.is_data() && sync.covers(entry));
+        let committed = last.map_or(0, |entry| entry.sequence);
+        self.log
+            .retain(|entry| !sync.covers(entry) && (entry.is_data() || entry.sequence > committed));
     }
 
     /// See [`Cluster::crash`](splitbrain_sim::Cluster::crash).
@@ -298,6 +337,24 @@ impl Disk {
     }
 }
 
+impl<F> Scope<F> {
+    pub(crate) const fn file(&self) -> Option<&F> {
+        match self {
+            Self::File(file) | Self::Range(file, _) => Some(file),
+            Self::Disk | Self::Elsewhere => None,
+        }
+    }
+
+    pub(crate) fn map<G>(self, convert: impl FnOnce(F) -> G) -> Scope<G> {
+        match self {
+            Self::Disk => Scope::Disk,
+            Self::File(file) => Scope::File(convert(file)),
+            Self::Range(file, range) => Scope::Range(convert(file), range),
+            Self::Elsewhere => Scope::Elsewhere,
+        }
+    }
+}
+
 impl Entry {
     const fn is_data(&self) -> bool {
         matches!(self.change, Change::Data { .. })
@@ -317,6 +374,7 @@ impl PendingSync {
         entry.sequence <= self.sequence
             && match &self.scope {
                 Scope::Disk => true,
+                Scope::Elsewhere => false,
                 Scope::File(inode) => entry.inodes.contains(inode),
                 Scope::Range(inode, range) => {
                     entry.inodes.contains(inode)

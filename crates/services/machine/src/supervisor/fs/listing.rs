@@ -9,6 +9,7 @@ use std::mem::MaybeUninit;
 use rustix::fs::{FileType, RawDir, SeekFrom, seek, tell};
 use rustix::io::{Errno, Result};
 
+use super::REMOVED;
 use super::metadata::{FileId, Metadata};
 use crate::supervisor::abi::size;
 use crate::supervisor::descriptor::Descriptor;
@@ -82,6 +83,7 @@ fn read_listing(file: &Descriptor, position: u64) -> Result<Listing> {
         let name = entry.file_name().to_bytes().into();
         entries.push(Entry { name, inode: entry.ino(), kind: entry.file_type() });
     }
+    entries.retain(|entry| entry.name != REMOVED.as_bytes());
     entries.sort_by_cached_key(|entry| (!matches!(&*entry.name, b"." | b".."), entry.name.clone()));
     let end = tell(&file.fd)?;
     let next = if position == end && position != 0 { entries.len() } else { size(position) };

@@ -64,7 +64,7 @@ impl MappedFiles {
         self.files.values().any(|it| matches!(it.state, State::ReadOnly))
     }
 
-    pub(super) fn inodes(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn inodes(&self) -> impl Iterator<Item = u64> {
         self.files.keys().copied()
     }
 

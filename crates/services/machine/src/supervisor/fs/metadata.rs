@@ -5,7 +5,9 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 
 use rustix::fs::FileType;
+use serde::{Deserialize, Serialize};
 
+use crate::shared_files::Notice;
 use crate::supervisor::abi::{Stat, Timespec};
 use crate::supervisor::clock::Clock;
 use crate::supervisor::descriptor::Descriptor;
@@ -21,16 +23,20 @@ pub(crate) struct Metadata {
     /// The devices of the file systems that this machine has mounted.
     mounts: Vec<u64>,
     overlays: BTreeSet<u64>,
+    /// The devices of the shared storage, each with whether it is a view of the host's files.
+    shared: BTreeMap<u64, bool>,
+    /// The shared files whose new times the other machines don't know yet.
+    unreported: BTreeSet<FileId>,
     /// Stable replacements for numbers that come from host-wide counters.
     devices: BTreeMap<u64, u64>,
     inodes: BTreeMap<FileId, u64>,
-    /// The times of the files that this machine has changed.
+    /// The times of the files that have been changed.
     times: BTreeMap<FileId, Times>,
     /// The time of the other files on the machine's own file systems.
     initial_time: Option<u64>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FileId {
     pub(crate) device: u64,
     pub(crate) inode: u64,
@@ -60,25 +66,52 @@ impl Metadata {
     pub(crate) fn new() -> io::Result<Self> {
         let mounts = [TMP, "/proc", SHARED_MEMORY].map(|path| Ok(std::fs::metadata(path)?.dev()));
         let mounts = mounts.into_iter().collect::<io::Result<_>>()?;
-        let (overlays, devices, inodes, times) = Default::default();
-        Ok(Self { mounts, overlays, devices, inodes, times, initial_time: None })
+        let (overlays, shared, unreported, devices, inodes, times) = Default::default();
+        Ok(Self {
+            mounts,
+            overlays,
+            shared,
+            unreported,
+            devices,
+            inodes,
+            times,
+            initial_time: None,
+        })
     }
 
     pub(crate) fn add_overlays(&mut self, devices: impl Iterator<Item = u64>) {
         self.overlays.extend(devices);
     }
 
+    pub(crate) fn add_shared(&mut self, devices: impl Iterator<Item = (u64, bool)>) {
+        self.shared.extend(devices);
+    }
+
+    /// Whether a power cut can undo the changes to this device.
     pub(crate) fn is_disk(&self, device: u64) -> bool {
+        self.is_own_disk(device) || self.is_shared(device)
+    }
+
+    pub(crate) fn is_own_disk(&self, device: u64) -> bool {
         device == self.mounts[DISK]
+    }
+
+    pub(crate) fn is_shared(&self, device: u64) -> bool {
+        self.shared.contains_key(&device)
+    }
+
+    /// Whether the unchanged files on this shared device are those of the host.
+    pub(crate) fn is_shared_view(&self, device: u64) -> bool {
+        self.shared.get(&device) == Some(&true)
     }
 
     pub(crate) fn is_proc(&self, device: u64) -> bool {
         device == self.mounts[PROC]
     }
 
-    /// Whether a directory on this device belongs to this machine alone.
+    /// Whether a directory on this device belongs to the simulation, and not to the host.
     pub(crate) fn is_private(&self, device: u64) -> bool {
-        self.mounts.contains(&device) || self.is_overlay(device)
+        self.mounts.contains(&device) || self.is_overlay(device) || self.is_shared(device)
     }
 
     pub(crate) fn is_overlay(&self, device: u64) -> bool {
@@ -101,13 +134,39 @@ impl Metadata {
         times.accessed = accessed.or(times.accessed);
         times.modified = modified.or(times.modified);
         times.changed = now;
+
+        if self.is_shared(file.device) {
+            self.unreported.insert(file);
+        }
+    }
+
+    pub(crate) fn take_notices(&mut self) -> Vec<Notice> {
+        let notice = |file @ FileId { device, inode }| {
+            let Times { accessed, modified, changed } = self.times[&file];
+            let parts = |time: Timespec| (time.tv_sec, time.tv_nsec);
+            let times = [accessed, modified, changed].map(|time| time.map(parts));
+            Notice::Touched { device, inode, times }
+        };
+        std::mem::take(&mut self.unreported).into_iter().map(notice).collect()
+    }
+
+    /// Takes over the times that other machines have given to shared files.
+    pub(crate) fn apply(&mut self, notices: &[Notice]) {
+        for notice in notices {
+            let Notice::Touched { device, inode, times } = *notice else { continue };
+            let from_parts = |(tv_sec, tv_nsec)| Timespec { tv_sec, tv_nsec };
+            let [accessed, modified, changed] = times.map(|time| time.map(from_parts));
+            self.times.insert(FileId { device, inode }, Times { accessed, modified, changed });
+        }
     }
 
     pub(crate) fn rewrite(&mut self, stat: &mut Stat, clock: Clock) {
         let file @ FileId { device, .. } = FileId { device: stat.st_dev, inode: stat.st_ino };
         let kind = FileType::from_raw_mode(stat.st_mode);
         let is_special = kind.is_socket() || kind.is_fifo() || kind.is_char_device();
-        let has_own_time = !is_special && !kind.is_symlink() && !self.is_private(device);
+        let is_from_host =
+            !self.is_private(device) || kind.is_file() && self.is_shared_view(device);
+        let has_own_time = !is_special && !kind.is_symlink() && is_from_host;
         let initial = match has_own_time {
             true => stat.st_mtime,
             false => Timespec::from_nanos(self.initial_time(clock)),
@@ -137,7 +196,7 @@ impl Metadata {
             stat.st_nlink = stat.st_nlink.min(1);
             stat.st_size = BLOCK_BYTES.into();
         }
-        if kind.is_dir() || !self.is_disk(stat.st_dev) {
+        if kind.is_dir() || !self.is_own_disk(stat.st_dev) {
             let bytes = stat.st_size.unsigned_abs().next_multiple_of(BLOCK_BYTES.into());
             stat.st_blocks = (bytes / 512).cast_signed();
         }

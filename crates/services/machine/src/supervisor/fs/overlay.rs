@@ -101,6 +101,14 @@ impl Overlays {
         Ok(())
     }
 
+    /// Mounts a directory for the shared storage. All of its files have the overlay's device.
+    pub(crate) fn mount_shared(&mut self, lower: &File, path: &Path) -> Result<()> {
+        fs::create_dir(path)?;
+        let overlay = self.mount_with(lower, path, "xino=on");
+        self.mounts.push(overlay.context("the directory must not contain other mounts")?);
+        Ok(())
+    }
+
     /// Restores the changes to the host's files, which the disk and containers may be made of.
     pub(crate) fn apply_layers_to_host(&mut self, setup: &Setup) -> Result<()> {
         self.apply_layers(setup, |path| !path.starts_with(STORAGE))
@@ -111,6 +119,11 @@ impl Overlays {
         self.apply_layers(setup, |path| path.starts_with(STORAGE))?;
         self.baseline = self.changes()?;
         Ok(())
+    }
+
+    pub(crate) fn apply_layer(&mut self, layer: &Path, date: u64) -> Result<()> {
+        self.apply(layer, date, |_| true)
+            .context("failed to restore the files that the setup wrote")
     }
 
     pub(crate) fn devices(&self) -> impl Iterator<Item = u64> {
@@ -131,7 +144,7 @@ impl Overlays {
 
     /// Where to read a directory that a container mounts. Linux only stacks two overlays, and the
     /// host may use one itself, so this avoids the machine's view unless it differs.
-    pub(super) fn lower_path(&self, directory: &Path) -> io::Result<PathBuf> {
+    pub(crate) fn lower_path(&self, directory: &Path) -> io::Result<PathBuf> {
         let directory = fs::canonicalize(directory)?;
         let is_changed = self.changes()?.keys().any(|path| path.starts_with(&directory));
         let is_whole = !on_demand::has_mounts_inside(&directory, &mounts::mount_points()?);
@@ -148,8 +161,14 @@ impl Overlays {
 
     /// Saves what this machine has changed since the last save into a new directory.
     pub(crate) fn save(&mut self, layer: &Path) -> io::Result<()> {
-        let (layer, changes) = (self.host_path(layer), self.changes()?);
-        fs::create_dir(&layer)?;
+        self.save_inside(Path::new("/"), &self.host_path(layer))
+    }
+
+    /// Saves only the changes in one directory. `layer` must be writable as it is.
+    pub(crate) fn save_inside(&mut self, directory: &Path, layer: &Path) -> io::Result<()> {
+        let mut changes = self.changes()?;
+        changes.retain(|path, _| path.starts_with(directory));
+        fs::create_dir(layer)?;
         let removed = self.baseline.keys().filter(|path| !changes.contains_key(*path));
         let mut steps: Vec<_> = removed.map(|path| Step::Remove(path.into())).collect();
         let mut replaced: Option<&Path> = None;
@@ -244,12 +263,16 @@ impl Overlays {
     }
 
     fn mount_one(&mut self, lower: &File, path: &Path) -> Result<Overlay> {
+        self.mount_with(lower, path, "xino=off")
+    }
+
+    fn mount_with(&mut self, lower: &File, path: &Path, option: &str) -> Result<Overlay> {
         let (upper, work) = (self.new_directory("upper")?, self.new_directory("work")?);
         fs::set_permissions(&upper, lower.metadata()?.permissions())?;
 
         // Naming the directory by descriptor avoids having to escape commas and colons.
         let options = format!(
-            "lowerdir={},upperdir={},workdir={},userxattr,xino=off",
+            "lowerdir={},upperdir={},workdir={},userxattr,{option}",
             procfs::fd_path(lower).display(),
             upper.display(),
             work.display()

@@ -6,10 +6,12 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use rustix::fs::CWD;
+use rustix::mount::{MoveMountFlags, move_mount};
 use rustix::process::{chroot, fchdir};
 
 use super::mounts::make_read_only;
@@ -27,8 +29,13 @@ const DEVICE_LINKS: [(&str, &str); 4] = [
     ("/dev/stdout", "/proc/self/fd/1"),
     ("/dev/stderr", "/proc/self/fd/2"),
 ];
+/// The files that are mounted on others.
+const OWN_FILES: &str = "/dev/.files";
 /// Where containers keep files that are not their data.
 const SCRATCH: [&str; 6] = ["/tmp", "/run", "/var/run", "/var/tmp", "/var/log", "/var/cache"];
+
+/// Gets a new mount of a place in the shared storage.
+type MountShared<'a> = &'a mut dyn FnMut(&Path) -> Result<File>;
 
 pub(crate) struct Roots {
     host: File,
@@ -48,11 +55,15 @@ struct MountedRoot {
 
 impl Roots {
     /// The disk must exist.
-    pub(crate) fn mount(setup: &Setup, overlays: &mut Overlays) -> Result<Self> {
+    pub(crate) fn mount(
+        setup: &Setup,
+        overlays: &mut Overlays,
+        mount_shared: MountShared<'_>,
+    ) -> Result<Self> {
         let mut roots =
             Self { host: File::open("/")?, tmp: File::open(TMP)?, all: Vec::new(), current: None };
         for root in &setup.roots {
-            let mounted = roots.mount_one(root, setup, overlays);
+            let mounted = roots.mount_one(root, setup, overlays, mount_shared);
             change_root(&roots.host)?;
             roots.all.push(mounted?);
         }
@@ -110,6 +121,15 @@ impl Roots {
         in_volume.unwrap_or_else(|| self.in_tmp(path))
     }
 
+    /// The place of a file that is in the shared storage. Its path must be canonical.
+    pub(crate) fn in_storage(&self, path: &Path) -> Option<PathBuf> {
+        let mounts = &self.current()?.mounts;
+        let mount = mounts.iter().rfind(|mount| path.starts_with(&mount.target))?;
+        let Source::Shared { place, .. } = &mount.source else { return None };
+
+        Some(place.iter().chain(path.strip_prefix(&mount.target).ok()?).collect())
+    }
+
     pub(crate) fn is_scratch(&self, path: &Path) -> bool {
         self.current().is_some_and(|root| {
             let mut temporary = root.mounts.iter().filter(|it| it.source == Source::Temporary);
@@ -143,15 +163,17 @@ impl Roots {
         root: &Root,
         setup: &Setup,
         overlays: &mut Overlays,
+        mount_shared: MountShared<'_>,
     ) -> Result<MountedRoot> {
         let open = |path: &Path| {
             File::open(path).with_context(|| format!("failed to open {}", path.display()))
         };
-        let open_source = |mount: &Mount| match &mount.source {
+        let mut open_source = |mount: &Mount| match &mount.source {
             Source::Directory(path) => {
                 let directory = overlays.lower_path(path).and_then(File::open);
                 Some(directory.with_context(|| format!("failed to open {}", path.display())))
             }
+            Source::Shared { place, .. } => Some(mount_shared(place)),
             _ => source_of(mount, setup).as_deref().map(open),
         };
         let sources = root.mounts.iter().map(|mount| open_source(mount).transpose());
@@ -215,18 +237,27 @@ impl Roots {
         setup: &Setup,
         overlays: &mut Overlays,
     ) -> Result<()> {
-        let is_file = matches!(mount.source, Source::File(_) | Source::Text(_));
+        let is_file = match (&mount.source, &source) {
+            (Source::Shared { .. }, Some(shared)) => !shared.metadata()?.is_dir(),
+            (source, _) => matches!(source, Source::File(_) | Source::Text(_)),
+        };
         mount.target = prepare_target(&mount.target, is_file)?;
         let target = &mount.target;
+
         match (&mount.source, source) {
             (Source::Volume { name, .. }, source) => {
                 let volume = self.volume(name);
                 create_volume(&volume, source.as_ref().map(fd_path))?;
                 bind(&volume, target)
             }
-            (Source::Text(text), _) => Ok(replace_file(target, &mut text.as_bytes(), setup)?),
+            (Source::Shared { .. }, Some(shared)) => {
+                create_mount_point(target, setup)?;
+                let flags = MoveMountFlags::MOVE_MOUNT_F_EMPTY_PATH;
+                Ok(move_mount(shared, "", CWD, target, flags)?)
+            }
+            (Source::Text(text), _) => place_file(target, &mut text.as_bytes(), setup),
             (Source::File(_), Some(mut file)) => {
-                replace_file(target, &mut file, setup)?;
+                place_file(target, &mut file, setup)?;
                 // Other permissions depend on the user's umask.
                 let is_executable = file.metadata()?.permissions().mode() & 0o100 != 0;
                 let mode = if is_executable { 0o755 } else { 0o644 };
@@ -250,7 +281,7 @@ fn source_of(mount: &Mount, setup: &Setup) -> Option<PathBuf> {
     mount.source.host_path().map(Into::into)
 }
 
-fn create_volume(volume: &Path, initial: Option<PathBuf>) -> io::Result<()> {
+pub(crate) fn create_volume(volume: &Path, initial: Option<PathBuf>) -> io::Result<()> {
     if volume.exists() {
         return Ok(());
     }
@@ -266,6 +297,28 @@ fn prepare_target(target: &Path, is_file: bool) -> io::Result<PathBuf> {
         (Some(parent), Some(name)) if is_file => Ok(prepare_target(parent, false)?.join(name)),
         _ => fs::create_dir_all(target).and_then(|()| fs::canonicalize(target)),
     }
+}
+
+/// Creates an empty file, unless there is something to mount on.
+fn create_mount_point(path: &Path, setup: &Setup) -> io::Result<()> {
+    if fs::symlink_metadata(path).is_ok_and(|file| !file.is_symlink()) {
+        return Ok(());
+    }
+    replace_file(path, &mut io::empty(), setup)
+}
+
+/// Gives a container its own file. Inside a mount, other machines may see the one that it covers.
+fn place_file(path: &Path, contents: &mut impl io::Read, setup: &Setup) -> Result<()> {
+    let device = |path: &Path| fs::metadata(path).map(|file| file.dev());
+    if path.parent().map(device).transpose()? == Some(device(Path::new("/"))?) {
+        return Ok(replace_file(path, contents, setup)?);
+    }
+
+    fs::create_dir_all(OWN_FILES)?;
+    let own = Path::new(OWN_FILES).join(fs::read_dir(OWN_FILES)?.count().to_string());
+    replace_file(&own, contents, setup)?;
+    create_mount_point(path, setup)?;
+    bind(&own, path)
 }
 
 fn replace_file(path: &Path, contents: &mut impl io::Read, setup: &Setup) -> io::Result<()> {

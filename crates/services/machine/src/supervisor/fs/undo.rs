@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use rustix::fs::{FallocateFlags, fallocate};
+use serde::{Deserialize, Serialize};
 
 use crate::supervisor::abi::size;
 use crate::supervisor::tracee::procfs;
@@ -32,10 +33,28 @@ pub(crate) enum Change {
     },
 }
 
+/// What a call is about to do to directory entries.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Naming {
+    Create(PathBuf),
+    Remove(PathBuf),
+    Rename { from: PathBuf, to: PathBuf },
+}
+
 /// What is needed to restore a removed directory entry.
 pub(crate) enum Backup {
     HardLink(PathBuf),
     EmptyDirectory,
+}
+
+impl Naming {
+    pub(crate) fn map(self, convert: impl Fn(PathBuf) -> PathBuf) -> Self {
+        match self {
+            Self::Create(path) => Self::Create(convert(path)),
+            Self::Remove(path) => Self::Remove(convert(path)),
+            Self::Rename { from, to } => Self::Rename { from: convert(from), to: convert(to) },
+        }
+    }
 }
 
 impl Change {

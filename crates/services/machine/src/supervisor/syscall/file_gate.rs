@@ -16,8 +16,10 @@ use super::handler::descriptor;
 use super::paths::{self, PathArg};
 use crate::sqlite::{JOURNAL, WAL};
 use crate::supervisor::abi::{int, size};
+use crate::supervisor::clock::MICROSECOND;
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
+use crate::supervisor::storage::is_data_file;
 use crate::supervisor::tracee::{Call, Tid, procfs};
 use crate::wire::{DISK, FileOperation, FileVerb};
 
@@ -25,7 +27,8 @@ use crate::wire::{DISK, FileOperation, FileVerb};
 const WAL_FRAME_HEADER: u64 = 24;
 const JOURNAL_HEADER_MIN: u64 = 512;
 
-const IGNORED_SUFFIXES: [&str; 6] = [WAL, JOURNAL, "-shm", ".log", ".pid", ".pyc"];
+/// Writes to a shared file that are further apart than this belong to different pieces of work.
+const CHUNK_GAP_MAX: u64 = 50 * MICROSECOND;
 
 #[derive(Default)]
 pub(crate) struct FileGate {
@@ -34,6 +37,8 @@ pub(crate) struct FileGate {
     read: BTreeSet<PathBuf>,
     written: BTreeSet<PathBuf>,
     last: Option<FileOperation>,
+    /// When a thread last wrote to a file, or was allowed to.
+    last_write: u64,
     /// What each stopped thread has been told so far.
     stopped: BTreeMap<Tid, Admission>,
 }
@@ -55,7 +60,11 @@ impl FileGate {
         if !call.is_first_attempt {
             return match self.stopped.get(&call.tid) {
                 Some(Admission::Wait) => Admission::Wait,
-                _ => self.stopped.remove(&call.tid).unwrap_or(Admission::Proceed),
+                Some(_) => {
+                    self.last_write = kernel.clock.now;
+                    self.stopped.remove(&call.tid).unwrap_or(Admission::Proceed)
+                }
+                None => Admission::Proceed,
             };
         }
         let Some(operation) = self.operation(kernel, call) else { return Admission::Proceed };
@@ -104,16 +113,26 @@ impl FileGate {
             return None;
         }
         self.read.insert(path.clone());
-        self.written.contains(&path).then_some(FileOperation { verb: FileVerb::Read, path })
+
+        let is_shared = kernel.metadata.is_shared(file.stat.st_dev);
+        let is_written = self.written.contains(&path)
+            || is_shared && kernel.metadata.was_modified((&file).into());
+        is_written.then_some(FileOperation { verb: FileVerb::Read, path })
     }
 
-    fn on_write(&self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
+    fn on_write(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
         let (file, path) = data_file(kernel, call).filter(|(_, path)| !is_ignored(path))?;
         let appends = fcntl_getfl(&file.fd).ok()?.contains(OFlags::APPEND);
         let is_start = !appends && rustix::fs::tell(&file.fd).ok()? == 0;
-        let is_read_back = self.read.contains(&path);
+
+        // Another machine may read a shared file, so its reads don't separate the writes.
+        let is_shared = kernel.metadata.is_shared(file.stat.st_dev);
+        let is_read_back = is_shared || self.read.contains(&path);
+        let gap = kernel.clock.now - std::mem::replace(&mut self.last_write, kernel.clock.now);
+        let is_separate = is_shared && gap > CHUNK_GAP_MAX;
+
         let operation = FileOperation { verb: FileVerb::Write, path };
-        let is_next_chunk = self.last.as_ref() == Some(&operation);
+        let is_next_chunk = self.last.as_ref() == Some(&operation) && !is_separate;
         (is_start || is_read_back && !is_next_chunk).then_some(operation)
     }
 }
@@ -166,6 +185,5 @@ fn is_private(kernel: &Kernel, device: u64, path: &Path) -> bool {
 }
 
 fn is_ignored(path: &Path) -> bool {
-    let name = path.to_string_lossy();
-    IGNORED_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+    !is_data_file(path) || path.extension().is_some_and(|extension| extension == "log")
 }

@@ -1,7 +1,7 @@
 //! Calls that change, sync and lock files. Every change to the disk goes into its undo log.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::Path;
 
 use anyhow::Context;
@@ -14,7 +14,7 @@ use super::handler::{Outcome, Result, check, descriptor};
 use super::paths::{self, Entry, PathArg};
 use crate::supervisor::abi::{int, register};
 use crate::supervisor::descriptor::Descriptor;
-use crate::supervisor::fs::{Change, FileId, Scope, Touch};
+use crate::supervisor::fs::{FileId, Naming, Scope, Touch};
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::tracee::{Call, procfs};
 use crate::wire::MachineEvent;
@@ -48,7 +48,9 @@ fn create_or_resize(kernel: &mut Kernel, call: &Call, path: PathArg, size: Optio
         Err(_) if inode(&entry).is_none() => return create_entry(kernel, call, &entry),
         _ => return Ok(Outcome::Continue),
     };
-    if entry.is_on_disk() && kernel.metadata.is_disk(file.device) {
+    // A shared file may be mounted by itself, in a directory that is not on the disk.
+    let is_on_disk = entry.is_on_disk() && kernel.metadata.is_disk(file.device);
+    if is_on_disk || kernel.metadata.is_shared(file.device) {
         if let Some(size) = size {
             overwrite_on_disk(kernel, call, &entry.path, file, size, u64::MAX)?;
         }
@@ -73,16 +75,14 @@ pub(super) fn create(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result 
 }
 
 fn create_entry(kernel: &mut Kernel, call: &Call, entry: &Entry) -> Result {
-    let change = entry.disk_path.clone().map(Change::Created);
-    change_entries(kernel, call, &[entry], change, Touch::Created)
+    let naming = entry.disk_path.clone().map(Naming::Create);
+    change_entries(kernel, call, &[entry], naming, Touch::Created)
 }
 
 pub(super) fn remove(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
     let Some(entry) = paths::entry(kernel, call, path)? else { return Ok(Outcome::Continue) };
-    let change = entry.disk_path.as_ref().and_then(|path| {
-        kernel.disk.before_removal(path).map(|backup| Change::Removed(path.clone(), backup))
-    });
-    change_entries(kernel, call, &[&entry], change, Touch::Status)
+    let naming = entry.disk_path.clone().map(Naming::Remove);
+    change_entries(kernel, call, &[&entry], naming, Touch::Status)
 }
 
 pub(super) fn renameat2(kernel: &mut Kernel, call: &mut Call) -> Result {
@@ -98,11 +98,10 @@ pub(super) fn rename(kernel: &mut Kernel, call: &Call, from: PathArg, to: PathAr
         (Some(from), Some(to)) if inode(&from) != inode(&to) => (from, to),
         _ => return Ok(Outcome::Continue),
     };
-    let change = from.disk_path.clone().zip(to.disk_path.clone()).map(|(from, to)| {
-        let replaced = kernel.disk.before_removal(&to);
-        Change::Renamed { from, to, replaced }
-    });
-    change_entries(kernel, call, &[&from, &to], change, Touch::Status)
+    let paths = from.disk_path.clone().zip(to.disk_path.clone());
+    let paths = paths.filter(|_| from.directory.device == to.directory.device);
+    let naming = paths.map(|(from, to)| Naming::Rename { from, to });
+    change_entries(kernel, call, &[&from, &to], naming, Touch::Status)
 }
 
 /// Handles a write of `length` bytes to a regular file, at `offset` or else at the file position.
@@ -113,6 +112,10 @@ pub(super) fn write(
     offset: Option<u64>,
     length: u64,
 ) -> Result {
+    // The shared storage follows its own databases.
+    if !kernel.metadata.is_shared(file.stat.st_dev) {
+        kernel.databases.before_write(file, offset, length);
+    }
     if !kernel.metadata.is_disk(file.stat.st_dev) {
         return modify_elsewhere(kernel, call, file);
     }
@@ -126,7 +129,7 @@ pub(super) fn write(
     let is_synchronous = flags.bits() & libc::O_DSYNC.unsigned_abs() != 0;
     if overwrite(kernel, call, file, offset, length)? && is_synchronous {
         let bytes = offset..offset.saturating_add(length);
-        return start_sync(kernel, call, Scope::Range(file.stat.st_ino, bytes));
+        return start_sync(kernel, call, Scope::Range(file.into(), bytes));
     }
     Ok(Outcome::Continue)
 }
@@ -162,7 +165,7 @@ fn resize(kernel: &mut Kernel, call: &Call, offset: u64, length: u64) -> Result 
 pub(super) fn fsync(kernel: &mut Kernel, call: &mut Call) -> Result {
     let file = descriptor(kernel, call, call.args[0])?;
     if kernel.metadata.is_disk(file.stat.st_dev) {
-        return start_sync(kernel, call, Scope::File(file.stat.st_ino));
+        return start_sync(kernel, call, Scope::File((&file).into()));
     }
     // Syncing a real file would only cost time.
     Ok(if file.kind().is_file() || file.kind().is_dir() {
@@ -183,22 +186,17 @@ pub(super) fn msync(kernel: &mut Kernel, call: &mut Call) -> Result {
     let mut outcome = Outcome::Continue;
     for mapping in procfs::shared_mappings(call.tid, &(address..address.saturating_add(length))) {
         if kernel.metadata.is_disk(mapping.device) {
-            outcome = start_sync(kernel, call, Scope::Range(mapping.inode, mapping.bytes))?;
+            let file = FileId { device: mapping.device, inode: mapping.inode };
+            outcome = start_sync(kernel, call, Scope::Range(file, mapping.bytes))?;
         }
     }
     Ok(outcome)
 }
 
 /// Blocks the thread until the simulator completes a sync.
-pub(super) fn start_sync(kernel: &mut Kernel, call: &mut Call, scope: Scope) -> Result {
+pub(super) fn start_sync(kernel: &mut Kernel, call: &mut Call, scope: Scope<FileId>) -> Result {
     kernel.flush()?;
-    let found = kernel.disk.scan(&scope, kernel.clock.now);
-    if found.context("failed to read a mapped file")? {
-        kernel.effects.push(MachineEvent::Writes(1));
-    }
-    let (number, changes) = kernel.disk.start_sync(scope);
-    kernel.effects.push(MachineEvent::Sync(u32::try_from(changes).unwrap_or(u32::MAX)));
-    call.progress.sync = Some(number);
+    call.progress.sync = Some(kernel.start_sync(scope)?);
     Ok(Outcome::Block)
 }
 
@@ -229,6 +227,8 @@ fn try_lock(kernel: &mut Kernel, call: &Call, command: i32) -> Result {
     let result = kernel.threads.execute_instead(call, call.number, args)?;
     let is_held = [libc::EAGAIN, libc::EACCES].map(i64::from).contains(&-result);
     if is_held && command != int(call.args[1]) {
+        let file = descriptor(kernel, call, call.args[0])?;
+        kernel.expect_other_machines(file.stat.st_dev);
         return rewind_and_block(kernel, call);
     }
     Ok(Outcome::Continue)
@@ -292,60 +292,57 @@ fn overwrite_on_disk(
     offset: u64,
     length: u64,
 ) -> Result<bool> {
-    let change = kernel.disk.before_write(path, file.inode, offset, length, kernel.clock.now);
-    let change = change.context("failed to back up the file")?;
+    let change = kernel.before_write(path, file, offset, length)?;
     // Output from before a change must be reported before it.
     kernel.flush()?;
     let has_succeeded = kernel.threads.execute(call)? >= 0;
     if has_succeeded {
         kernel.metadata.touch(file, Touch::Modified, kernel.clock);
-        record(kernel, change, vec![file.inode]);
-        kernel
-            .disk
-            .after_write(file.inode, offset, length)
-            .context("failed to read a mapped file")?;
+        kernel.record(change, vec![file])?;
     }
     Ok(has_succeeded)
 }
 
-/// Executes a call that changes directory entries. `change` is `None` outside the disk, and `touch`
+/// Executes a call that changes directory entries. `naming` is `None` outside the disk, and `touch`
 /// applies to the files that the entries name afterwards.
 fn change_entries(
     kernel: &mut Kernel,
     call: &Call,
     entries: &[&Entry],
-    change: Option<Change>,
+    naming: Option<Naming>,
     touch: Touch,
 ) -> Result {
+    let change = match naming {
+        Some(naming) => kernel.before_naming(entries[0].directory.device, naming)?,
+        None => None,
+    };
     if change.is_some() {
         kernel.flush()?;
     }
     if kernel.threads.execute(call)? < 0 {
         return Ok(Outcome::Continue);
     }
-    let mut inodes = Vec::new();
+    let mut files = Vec::new();
     for entry in entries {
         if let Ok(file) = fs::symlink_metadata(&entry.path) {
             let is_hard_link = !file.is_dir() && file.nlink() > 1;
             let touch = if is_hard_link { Touch::Status } else { touch };
             kernel.metadata.touch((&file).into(), touch, kernel.clock);
-            inodes.push(file.ino());
+            files.push((&file).into());
+            if file.file_type().is_fifo() {
+                kernel.expect_other_machines(file.dev());
+            }
         }
         kernel.metadata.touch(entry.directory, Touch::Modified, kernel.clock);
-        inodes.push(entry.directory.inode);
+        files.push(entry.directory);
         if !entry.is_on_disk() {
             paths::note_outside_disk(kernel, &entry.path);
         }
     }
     if let Some(change) = change {
-        record(kernel, change, inodes);
+        kernel.record(change, files)?;
     }
     Ok(Outcome::Continue)
-}
-
-fn record(kernel: &mut Kernel, change: Change, inodes: Vec<u64>) {
-    kernel.disk.record(change, inodes, kernel.clock.now);
-    kernel.effects.push(MachineEvent::Writes(1));
 }
 
 fn inode(entry: &Entry) -> Option<u64> {

@@ -61,7 +61,7 @@ pub(super) struct Entry {
     /// Canonical, except for the last component.
     pub(super) path: PathBuf,
     pub(super) directory: FileId,
-    /// If it is on the disk, the path for the undo log.
+    /// If it is on the disk, the path for the undo log. In the shared storage, that is a place.
     pub(super) disk_path: Option<PathBuf>,
 }
 
@@ -78,7 +78,10 @@ pub(super) fn entry(kernel: &Kernel, call: &Call, arg: PathArg) -> Result<Option
         let directory = FileId::from(&fs::metadata(&parent).ok()?);
         let is_on_disk = kernel.metadata.is_disk(directory.device);
         let path = parent.join(path.file_name()?);
-        let disk_path = is_on_disk.then(|| kernel.roots.on_disk(&path));
+        let disk_path = match kernel.metadata.is_shared(directory.device) {
+            true => kernel.roots.in_storage(&path),
+            false => is_on_disk.then(|| kernel.roots.on_disk(&path)),
+        };
         Some(Entry { path, directory, disk_path })
     };
     Ok(locate(arg.resolve(call)?))

@@ -1,5 +1,7 @@
 //! Calls that create, bind and configure sockets.
 
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
+
 use nix::libc;
 use rustix::io::Errno;
 use rustix::net::sockopt::{self, Timeout};
@@ -7,9 +9,8 @@ use rustix::net::sockopt::{self, Timeout};
 use super::addresses::{bind_address, ipv4_address, return_address, return_bytes};
 use super::blocking::has_timed_out;
 use super::handler::{Outcome, Result, check, descriptor};
-use super::udp;
-use super::users;
-use crate::supervisor::abi::{Layout, SockaddrNl, int, register};
+use super::{paths, udp, users};
+use crate::supervisor::abi::{Layout, SUN_PATH, SockaddrNl, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::{Family, Service, SocketState, timer_option};
@@ -90,7 +91,16 @@ pub(super) fn bind(kernel: &mut Kernel, call: &mut Call) -> Result {
 /// Binds a UDP or Unix socket.
 fn bind_natively(kernel: &mut Kernel, call: &Call) -> Result {
     warn_if_udp(kernel, call, call.args[1])?;
-    kernel.threads.execute(call)?;
+    if kernel.threads.execute(call)? < 0 || kernel.storage.is_none() {
+        return Ok(Outcome::Continue);
+    }
+
+    // Other machines can connect to a socket in the shared storage.
+    let path = call.memory.path(call.args[1].wrapping_add(SUN_PATH)).unwrap_or_default();
+    let file = std::fs::metadata(paths::resolve(call.tid, libc::AT_FDCWD, &path));
+    if let Some(file) = file.ok().filter(|file| file.file_type().is_socket()) {
+        kernel.expect_other_machines(file.dev());
+    }
     Ok(Outcome::Continue)
 }
 

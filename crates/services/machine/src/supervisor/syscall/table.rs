@@ -40,7 +40,7 @@ const DESCRIPTORS: &[Syscall] = &[
     native(sys![close_range, dup3], "ddx"),
     native(sys![eventfd2, inotify_rm_watch, pidfd_open], "dx"),
     native(sys![epoll_ctl], "dddx"),
-    native(sys![inotify_add_watch], "dpx"),
+    row(sys![inotify_add_watch], "dpx", Watch).in_containers(),
     handle(sys![ioctl], "dxx", interfaces::ioctl).when(IsOneOf(1, interfaces::REQUESTS)),
     native(sys![lseek], "dld"),
     native(sys![memfd_create, pipe2], "xx"),

@@ -47,7 +47,6 @@ fn write_at(kernel: &mut Kernel, call: &mut Call, source: Source, offset: Option
     let file = descriptor(kernel, call, call.args[0])?;
     if file.kind().is_file() {
         let length = total_length(&source.buffers(call)?);
-        kernel.databases.before_write(&file, offset, length);
         return files::write(kernel, call, &file, offset, length);
     }
     if let Some(outcome) = send_to_service(kernel, call, &file, source, 0)? {
@@ -170,10 +169,7 @@ pub(super) fn sendfile(kernel: &mut Kernel, call: &mut Call) -> Result {
         let start = position.map_or_else(|| rustix::fs::tell(&input.fd), Ok)?;
         return match input.stat.st_size.unsigned_abs().saturating_sub(start).min(count) {
             0 => Ok(Outcome::Continue),
-            length => {
-                kernel.databases.before_write(&output, None, length);
-                files::write(kernel, call, &output, None, length)
-            }
+            length => files::write(kernel, call, &output, None, length),
         };
     }
     if !may_block(kernel, call, &output, 0)? {
