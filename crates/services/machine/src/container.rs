@@ -58,7 +58,7 @@ pub enum Initial {
     /// The image's directory at the volume's path.
     Image(PathBuf),
     CopyOf(PathBuf),
-    /// Nothing. The volume stands for this directory of the host, which is missing or empty.
+    /// Nothing. The volume stands for this directory of the host, which is missing, empty or unused.
     Missing(PathBuf),
 }
 
@@ -185,6 +185,15 @@ impl Root {
 }
 
 impl Source {
+    /// Where a copy of the machine's disk has its files, relative to [`VOLUMES`].
+    pub fn path_on_disk(&self) -> Option<&Path> {
+        match self {
+            Self::Volume { name, .. } => Some(name.as_ref()),
+            Self::Shared { place, .. } => Some(place),
+            _ => None,
+        }
+    }
+
     pub fn host_path(&self) -> Option<&Path> {
         match self {
             Self::Directory(path) | Self::File(path) => Some(path),

@@ -129,7 +129,11 @@ impl Supervisor {
                 report.wake = self.run(now, wall, input)?;
                 report.is_busy = self.scheduler.is_busy;
             }
-            What::Crash { undone, loss } => report.lost = self.crash(undone, loss)?,
+            What::Crash { undone, loss } => {
+                report.lost = self.crash(undone, loss)?;
+                // Its locks and sockets are gone.
+                self.scheduler.has_run = true;
+            }
             What::StopHooks => self.scheduler.channel.iter_mut().for_each(Channel::stop),
             What::ResumeHooks => self.scheduler.channel.iter_mut().for_each(Channel::resume),
             What::ReportFileOperations => {

@@ -42,6 +42,7 @@ mod replication;
 pub mod secrets;
 mod server_commands;
 mod server_images;
+mod sharing;
 mod shell;
 mod source;
 mod stubs;

@@ -21,6 +21,7 @@ pub mod scripted;
 mod simulated;
 mod sockets;
 mod standalone;
+mod storage;
 
 pub(crate) use disk_cache::{DiskCache, file_version, own_version};
 pub use disks::Disks;

@@ -98,8 +98,13 @@ impl Images {
             mounts.extend(
                 granted_files::of_service(&project, original).map_err(|why| key.error(why))?,
             );
-            let definition =
-                Definition { name: name.clone(), service: project.effective(original), mounts };
+            let lenders = mounts::lenders(&project, original).into_iter();
+            let definition = Definition {
+                name: name.clone(),
+                service: project.effective(original),
+                mounts,
+                lenders: lenders.map(|(lender, mode)| (machine_name(&lender), mode)).collect(),
+            };
             services.push(ComposeService {
                 container: self.container(key, &source, &definition.into())?,
                 is_task: fields.read("once", Entry::boolean)?.unwrap_or(project.is_task(original)),

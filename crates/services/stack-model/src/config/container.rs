@@ -57,6 +57,8 @@ pub(super) struct Definition {
     pub(super) name: String,
     pub(super) service: Service,
     pub(super) mounts: Vec<Mount>,
+    /// The machines in its `volumes_from`, and whether it may only read their volumes.
+    pub(super) lenders: Vec<(String, bool)>,
 }
 
 /// Omits the image's ID. The caches compare the files that programs use instead, so that a rebuild
@@ -134,7 +136,7 @@ impl Container {
         }
     }
 
-    /// The names of the volumes that it can change.
+    /// The names of the volumes on its own disk that it can change.
     pub fn writable_volumes(&self) -> impl Iterator<Item = &str> {
         self.mounts.iter().filter_map(|mount| match &mount.source {
             Source::Volume { name, .. } if !mount.is_read_only => Some(name.as_str()),
@@ -142,9 +144,27 @@ impl Container {
         })
     }
 
-    /// Whether each instance has its own volume of this name, even in Docker.
-    pub fn is_private_volume(name: &str) -> bool {
-        !name.starts_with(NAMED)
+    /// The place that one of its files has in the shared storage, if it is there.
+    pub fn place_of(&self, path: &Path) -> Option<PathBuf> {
+        let Mount { target, source: Source::Shared { place, .. }, .. } = self.mount_of(path)?
+        else {
+            return None;
+        };
+        Some(place.iter().chain(path.strip_prefix(target).ok()?).collect())
+    }
+
+    /// The opposite of [`place_of`](Self::place_of), for a file that it may change.
+    pub fn writable_path_of(&self, file: &Path) -> Option<PathBuf> {
+        self.mounts.iter().filter(|mount| !mount.is_read_only).find_map(|mount| {
+            let Source::Shared { place, .. } = &mount.source else { return None };
+            Some(mount.target.iter().chain(file.strip_prefix(place).ok()?).collect())
+        })
+    }
+
+    pub(super) fn replace_mount(&mut self, mount: Mount) {
+        self.mounts.retain(|other| other.target != mount.target);
+        self.mounts.push(mount);
+        self.mounts.shared_sort_by_key(|mount| mount.target.components().count());
     }
 
     /// The contents of a file that is mounted into it.
@@ -265,8 +285,7 @@ impl Container {
             None => {
                 let source =
                     volume(self.image_directory(directory).map_or(Initial::Empty, Initial::Image));
-                self.mounts.push(Mount { target: directory.into(), source, is_read_only: false });
-                self.mounts.shared_sort_by_key(|mount| mount.target.components().count());
+                self.replace_mount(Mount { target: directory.into(), source, is_read_only: false });
             }
         }
     }
@@ -316,10 +335,8 @@ impl Container {
 
     /// The path of a file in a volume, relative to the machine's disk.
     pub(super) fn path_on_disk(&self, path: &Path) -> Option<PathBuf> {
-        let Mount { target, source: Source::Volume { name, .. }, .. } = self.mount_of(path)? else {
-            return None;
-        };
-        Some(Path::new(VOLUMES).join(name).join(path.strip_prefix(target).ok()?))
+        let Mount { target, source, .. } = self.mount_of(path)?;
+        Some(Path::new(VOLUMES).join(source.path_on_disk()?).join(path.strip_prefix(target).ok()?))
     }
 }
 

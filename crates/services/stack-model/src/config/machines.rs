@@ -14,7 +14,7 @@ use super::networks::{Attachment, Standing};
 use super::presets::{PRESETS, Preset};
 use super::programs::{add, add_copies, dependencies, fault_kinds, plain};
 use super::template::Own;
-use super::{mounts, queries, server_images};
+use super::{queries, server_images, sharing};
 use crate::protocol::{PROTOCOLS, Protocol};
 use crate::recipe::fault::FaultKind;
 
@@ -76,7 +76,7 @@ pub(super) fn finish(system: &mut System, images: &Images) {
         program.attachment = replaced.or(visited);
     }
     if system.has_containers() {
-        system.gaps.extend(mounts::shared(system));
+        sharing::share(system);
         system.gaps.push(PERMISSIONS.into());
     }
 }

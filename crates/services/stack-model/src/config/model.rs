@@ -8,6 +8,8 @@ use std::sync::OnceLock;
 use splitbrain_histories::Value;
 use splitbrain_histories::object::Object;
 
+use splitbrain_machine::container;
+use splitbrain_machine::storage::Store;
 use typed_index_collections::TiVec;
 
 use super::builtin::{Builtin, Request, Sender, Stub, variable_values};
@@ -78,6 +80,8 @@ pub struct System {
     pub secrets: Secrets,
     /// What a passing test of its containers does not show.
     pub gaps: Vec<String>,
+    /// The volumes and bind mounts that several containers share.
+    pub stores: Vec<Store>,
     pub differences: Differences,
     /// A fingerprint of the file's text.
     pub checksum: u64,
@@ -121,6 +125,8 @@ pub struct Program {
     pub has_disk: bool,
     /// The path of its SQLite database, relative to its data directory.
     pub sqlite: Option<String>,
+    /// The place of that database, if it is really in the shared storage.
+    pub shared_sqlite: Option<PathBuf>,
     /// For a check, the host whose data directory it reads.
     pub disk_of: Option<HostId>,
     pub survives: Vec<FaultKind>,
@@ -471,6 +477,11 @@ impl Program {
     /// The containers of all its versions.
     pub fn containers(&self) -> impl Iterator<Item = &Container> {
         self.container.iter().chain(self.versions.iter().filter_map(|it| it.container.as_ref()))
+    }
+
+    pub fn shares_storage(&self) -> bool {
+        let mut mounts = self.containers().flat_map(|container| &container.mounts);
+        mounts.any(|mount| matches!(mount.source, container::Source::Shared { .. }))
     }
 
     /// Describes a version by its number, where 0 is the one under `[machines]`.

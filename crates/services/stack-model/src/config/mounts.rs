@@ -1,20 +1,20 @@
 //! Translates a Compose service's volumes, and names what is left out.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use splitbrain_core::Fingerprint;
 use splitbrain_images::compose::{Project, Volume};
 use splitbrain_machine::container::{Initial, Mount, Source};
-use splitbrain_term::text::listed;
 
-use super::container::{NAMED, PROJECT, volume_name};
+use super::container::{NAMED, volume_name};
 use super::differences::Differences;
-use super::model::{Role, System};
 
 /// Every machine has its own version of these.
 const SIMULATED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resolv.conf"];
 /// These describe the user's computer, and the machine would no longer be the same everywhere.
 const HOST_SETTINGS: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
+/// A file's name has at most 255 bytes.
+const NAME_LETTERS_MAX: usize = 40;
 
 /// Adds each mount that cannot be simulated to `differences`.
 pub(super) fn of_service(
@@ -23,107 +23,152 @@ pub(super) fn of_service(
     name: &str,
     differences: &mut Differences,
 ) -> Vec<Mount> {
-    let service = &project.services[name];
     let mut mounts = Vec::new();
-    for reference in &service.volumes_from {
-        let (owner, mode) = reference.split_once(':').unwrap_or((reference, ""));
-        let volumes = project.services.get(owner).into_iter().flat_map(|other| &other.volumes);
-        let inherited =
-            volumes.filter_map(|volume| mount(root, owner, volume, &mut Differences::default()));
+    for (lender, is_read_only) in lenders(project, name) {
+        let volumes = project.services[&lender].volumes.iter();
+        let inherited = volumes.filter_map(|volume| mount(root, project, &lender, volume).ok()?);
         mounts.extend(
-            inherited.map(|it| Mount { is_read_only: it.is_read_only || mode == "ro", ..it }),
+            inherited.map(|it| Mount { is_read_only: it.is_read_only || is_read_only, ..it }),
         );
     }
-    mounts
-        .extend(service.volumes.iter().filter_map(|volume| mount(root, name, volume, differences)));
+
+    let service = &project.services[name];
+    for volume in &service.volumes {
+        match mount(root, project, name, volume) {
+            Ok(mount) => mounts.extend(mount),
+            Err(why) => differences.add(name, &format!("volumes:{}", volume.target), why),
+        }
+    }
     mounts.extend(service.tmpfs.iter().map(|spec| {
         let target = spec.split_once(':').map_or(spec.as_str(), |(target, _)| target);
         Mount { target: target.into(), source: Source::Temporary, is_read_only: false }
     }));
-    mounts.retain(|mount| !SIMULATED.iter().any(|path| mount.target.starts_with(path)));
-    mounts
-}
 
-/// Names each volume and directory that one program can change, and another one mounts.
-pub(super) fn shared(system: &System) -> Vec<String> {
-    let mut users = BTreeMap::<String, (Vec<&str>, bool)>::new();
-    for host in system.hosts.keys().filter(|host| system.role(*host) != Role::Check) {
-        let Some(container) = &system.program(host).container else { continue };
-        for mount in container.mounts.iter().filter(|mount| mount.target != Path::new(PROJECT)) {
-            let name = match &mount.source {
-                // The setup passes its volumes on.
-                Source::Volume { .. } if system.role(host) == Role::Setup => continue,
-                Source::Directory(path) if path.starts_with(&container.image.stable_path) => {
-                    continue;
-                }
-                Source::Directory(path) | Source::Volume { initial: Initial::CopyOf(path), .. } => {
-                    format!("./{}", path.strip_prefix(&system.directory).unwrap_or(path).display())
-                }
-                Source::Volume { name, .. } if name.starts_with(NAMED) => {
-                    format!("the volume {}", name.trim_start_matches(NAMED))
-                }
-                _ => continue,
-            };
-            let (machines, is_written) = users.entry(name).or_default();
-            machines.push(system.name(host));
-            machines.dedup();
-            *is_written |= !mount.is_read_only;
-        }
+    // A later mount replaces an earlier one with the same target.
+    let mut kept = Vec::new();
+    for mount in mounts.into_iter().filter(|mount| !is_simulated(&mount.target)) {
+        kept.retain(|earlier: &Mount| earlier.target != mount.target);
+        kept.push(mount);
     }
-    users.retain(|_, (machines, is_written)| machines.len() > 1 && *is_written);
-    let describe = |(name, (machines, _)): (String, (Vec<&str>, _))| {
-        format!("files that {} exchange through {name}: each has its own copy", listed(&machines))
-    };
-    users.into_iter().map(describe).collect()
+    kept
 }
 
-fn mount(
-    root: &Path,
-    service: &str,
-    volume: &Volume,
-    differences: &mut Differences,
-) -> Option<Mount> {
-    let target = Path::new("/").join(&volume.target);
-    let own_name = volume_name(&format!("{service}{}", target.display()));
-    let source = match (volume.kind.as_str(), volume.source.as_deref()) {
-        ("tmpfs", _) => Source::Temporary,
-        ("volume", name) => {
-            let parts = Vec::from_iter(name.into_iter().chain(volume.volume.subpath.as_deref()));
-            let name = name.map_or(own_name, |_| NAMED.to_owned() + &volume_name(&parts.join("/")));
-            let initial =
-                if volume.volume.nocopy { Initial::Empty } else { Initial::Image(target.clone()) };
-            Source::Volume { name, initial }
+/// The services whose volumes this one gets, each after its own lenders, and whether it may only
+/// read them. Compose has already rejected cycles.
+pub(super) fn lenders(project: &Project, name: &str) -> Vec<(String, bool)> {
+    let mut all = Vec::new();
+    for reference in &project.services[name].volumes_from {
+        let (lender, mode) = reference.split_once(':').unwrap_or((reference, ""));
+        if !project.services.contains_key(lender) {
+            continue;
         }
-        ("bind", Some(path)) if HOST_SETTINGS.contains(&path) => return None,
-        ("bind", Some(path)) => match bound(root, path.as_ref()) {
-            Some(source) => source,
-            None => {
-                let key = format!("volumes:{}", target.display());
-                differences.add(service, &key, "no socket or device is ever mounted");
-                return None;
-            }
-        },
-        // `compose_keys` reports any other type.
-        _ => return None,
-    };
-    Some(Mount { target, source, is_read_only: volume.read_only })
+
+        let chain = lenders(project, lender).into_iter().chain([(lender.into(), false)]);
+        all.extend(chain.map(|(lender, is_read_only)| (lender, is_read_only || mode == "ro")));
+    }
+    all
+}
+
+/// The name of a volume that stands for a path of the host. No other volume has it.
+pub(super) fn name_of_bound(root: &Path, path: &Path) -> String {
+    let relative = path.strip_prefix(root).unwrap_or(path).to_string_lossy();
+    let readable = String::from_iter(volume_name(&relative).chars().take(NAME_LETTERS_MAX));
+    format!("{NAMED}{readable}@{:x}", Fingerprint::of(&relative).0)
 }
 
 /// Docker would create a missing directory, which is usually meant for data. So is an empty one.
-fn bound(root: &Path, path: &Path) -> Option<Source> {
+pub(super) fn is_missing(path: &Path) -> bool {
+    !path.exists() || path.read_dir().is_ok_and(|mut entries| entries.next().is_none())
+}
+
+fn is_simulated(path: &Path) -> bool {
+    SIMULATED.iter().any(|simulated| path.starts_with(simulated))
+}
+
+/// Returns `None` if it needs no mount, or the reason why it cannot be simulated.
+fn mount(
+    root: &Path,
+    project: &Project,
+    service: &str,
+    volume: &Volume,
+) -> Result<Option<Mount>, &'static str> {
+    let target = Path::new("/").join(&volume.target);
+    let initial =
+        if volume.volume.nocopy { Initial::Empty } else { Initial::Image(target.clone()) };
+
+    let source = match (volume.kind.as_str(), volume.source.as_deref()) {
+        ("tmpfs", _) => Source::Temporary,
+        ("volume", None) => {
+            Source::Volume { name: volume_name(&format!("{service}{}", target.display())), initial }
+        }
+        ("volume", Some(key)) => named(root, project, key, volume, initial)?,
+        ("bind", Some(path)) if HOST_SETTINGS.contains(&path) => return Ok(None),
+        ("bind", Some(path)) => bound(root, path.as_ref())?,
+        // `compose_keys` reports any other type.
+        _ => return Ok(None),
+    };
+
+    if is_simulated(&target) && source != Source::Temporary {
+        return Err("each machine has its own version of this path");
+    }
+    Ok(Some(Mount { target, source, is_read_only: volume.read_only }))
+}
+
+fn named(
+    root: &Path,
+    project: &Project,
+    key: &str,
+    volume: &Volume,
+    initial: Initial,
+) -> Result<Source, &'static str> {
+    let definitions = &project.document["volumes"];
+    let subpath = Path::new(volume.volume.subpath.as_deref().unwrap_or_default());
+
+    let options = &definitions[key]["driver_opts"];
+    let mut flags = options["o"].as_str().unwrap_or_default().split(',');
+    if let Some(device) = options["device"].as_str()
+        && flags.any(|flag| flag == "bind" || flag == "rbind")
+    {
+        return bound(root, &root.join(device).join(subpath));
+    }
+
+    // Two keys are one volume if Docker knows them by the same name.
+    let mut keys = definitions.as_object().into_iter().flatten();
+    let first = keys
+        .find(|(_, other)| other["name"].is_string() && other["name"] == definitions[key]["name"]);
+    let name = format!("{NAMED}{}", volume_name(first.map_or(key, |(first, _)| first)));
+
+    Ok(match subpath.as_os_str().is_empty() {
+        true => Source::Volume { name, initial },
+        false => Source::Shared { place: Path::new(&name).join(subpath), origin: None },
+    })
+}
+
+fn bound(root: &Path, path: &Path) -> Result<Source, &'static str> {
+    const NEVER: &str = "no socket or device is ever mounted";
+
     let is_system = ["/", "/run", "/var/run"].map(Path::new).contains(&path)
         || SIMULATED[..3].iter().any(|directory| path.starts_with(directory));
     if is_system || path.extension().is_some_and(|extension| extension == "sock") {
-        return None;
+        return Err(NEVER);
     }
-    let is_empty = path.read_dir().is_ok_and(|mut entries| entries.next().is_none());
-    match path.canonicalize().ok().filter(|_| !is_empty) {
-        Some(path) if path.is_dir() => Some(Source::Directory(path)),
-        Some(path) => path.is_file().then_some(Source::File(path)),
-        None => {
-            let relative = path.strip_prefix(root).unwrap_or(path).to_string_lossy();
-            let name = format!("{NAMED}{}", volume_name(&relative));
-            Some(Source::Volume { name, initial: Initial::Empty })
-        }
+
+    let path = canonical(path);
+    if is_missing(&path) {
+        Ok(Source::Volume { name: name_of_bound(root, &path), initial: Initial::Missing(path) })
+    } else if path.is_dir() {
+        Ok(Source::Directory(path))
+    } else if path.is_file() {
+        Ok(Source::File(path))
+    } else {
+        Err(NEVER)
     }
+}
+
+/// Resolves the part of a path that exists.
+fn canonical(path: &Path) -> PathBuf {
+    let resolve = |parent: &Path| {
+        Some(parent.canonicalize().ok()?.iter().chain(path.strip_prefix(parent).ok()?).collect())
+    };
+    path.ancestors().find_map(resolve).unwrap_or_else(|| path.into())
 }

@@ -81,8 +81,10 @@ pub(super) fn configure(
     }
     // The user's own database is not part of the test, and is usually not even readable.
     for mount in &mut container.mounts {
-        if let Source::Volume { initial: initial @ Initial::CopyOf(_), .. } = &mut mount.source {
-            *initial = Initial::Empty;
+        if let Source::Volume { initial, .. } = &mut mount.source
+            && let Initial::CopyOf(directory) = initial
+        {
+            *initial = Initial::Missing(directory.clone());
         }
     }
     let database = database.or(conventions.default_database.clone());

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::container::{LifecycleHooks, Process, Progress, Readiness, Root, User};
 use splitbrain_machine::hooks::{Hooks, Origin, StackFrame, Waiting};
+use splitbrain_machine::shared_files::FileChange;
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
 use splitbrain_machine::wire::{FileOperation, PowerCutLimit, Program, SqliteDatabase};
 use splitbrain_stack_model::config::Target;
@@ -95,6 +96,27 @@ pub trait Backend {
     /// them with [`Signal::ReportFileOperations`].
     fn sqlite_changes(&mut self, _host: HostId) -> Vec<SqliteDatabase> {
         Vec::new()
+    }
+
+    /// The files in the shared storage that have changed since the last call. It starts to follow
+    /// them with [`Signal::ReportFileOperations`].
+    fn file_changes(&mut self) -> Result<Vec<FileChange>> {
+        Ok(Vec::new())
+    }
+
+    /// The hosts that lose power along with this one, because they share storage with it.
+    fn on_same_computer(&self, _host: HostId) -> Vec<HostId> {
+        Vec::new()
+    }
+
+    /// Keeps the shared storage for the runs. All programs must have ended.
+    fn save_storage(&mut self) -> Result<()> {
+        Ok(())
+    }
+
+    /// Gives the shared storage its files from the setup. The services that use it must be stopped.
+    fn reset_storage(&mut self) -> Result<()> {
+        Ok(())
     }
 
     /// A port other than the expected one that a host has listened on, if the backend can tell.

@@ -9,6 +9,8 @@ use anyhow::{Result, anyhow, bail};
 use litemap::LiteMap;
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::hooks::{Observation, TerminalRequest, Waiting};
+use splitbrain_machine::shared_files::FileChange;
+use splitbrain_machine::storage::{Order as StorageOrder, Storage};
 use splitbrain_machine::wire::{
     self, Input, Kind as Packet, MachineEvent, Order, Segment, Setup, What,
 };
@@ -18,7 +20,6 @@ use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::time::{MS, SECOND};
 use typed_index_collections::TiVec;
 
-use super::containers::{self, Volumes};
 use super::disks::Disks;
 use super::doze::Doze;
 use super::interface::{
@@ -26,7 +27,8 @@ use super::interface::{
 };
 use super::networks::{self, Viewpoint};
 use super::observations::Observations;
-use super::{preset_disk, standalone};
+use super::storage::{self, SharedStorage};
+use super::{containers, preset_disk, standalone};
 use crate::backend::hooks::Terminal;
 
 const SYNC: u64 = 500_000;
@@ -47,7 +49,7 @@ pub(crate) struct Simulated<'a> {
     numbers: BTreeMap<(u16, u32), ConnectionId>,
     events: VecDeque<Event>,
     terminal: Terminal,
-    volumes: Volumes,
+    storage: SharedStorage,
     /// The private files that the services have written in this run, oldest first.
     service_layers: Vec<PathBuf>,
     _core: Core,
@@ -113,7 +115,7 @@ impl<'a> Simulated<'a> {
             numbers,
             events,
             terminal: Terminal::default(),
-            volumes: Volumes::default(),
+            storage: SharedStorage::default(),
             service_layers: Vec::new(),
             _core,
         }
@@ -216,7 +218,31 @@ impl<'a> Simulated<'a> {
         if let Some(observations) = self.observations {
             observations.lock().unwrap_or_else(PoisonError::into_inner).add(&mut report);
         }
+        for other in self.storage.on_report(host, &mut report) {
+            self.hosts[other].wake = Some(self.now);
+        }
         report
+    }
+
+    /// Stops the run if the shared storage has failed.
+    fn or_fail<T: Default>(&mut self, host: HostId, result: Result<T>) -> T {
+        result.unwrap_or_else(|error| {
+            self.events.push_back(Event::Failed(host, CALL, format!("{error:#}")));
+            T::default()
+        })
+    }
+
+    fn create_machine(&mut self, host: HostId, setup: Setup) -> Result<()> {
+        let storage = self.storage.attach(self.system, self.disks, host)?;
+        let machine = Machine::new(&Setup { storage, ..setup }).map_err(|why| anyhow!(why))?;
+        self.hosts[host].machine = Some(machine);
+        Ok(())
+    }
+
+    /// What a command does on a machine of its own must not reach the run's shared storage.
+    fn spare_storage(&self, host: HostId) -> Option<Storage> {
+        let is_needed = self.system.program(host).shares_storage();
+        is_needed.then(|| storage::start(self.system, self.disks).ok()).flatten()
     }
 
     fn try_ask(&mut self, host: HostId, what: What) -> Result<()> {
@@ -230,9 +256,17 @@ impl<'a> Simulated<'a> {
     fn clone_disk(&mut self, owner: HostId, host: HostId, launch: &Launch) -> Result<()> {
         let snapshot = self.disks.snapshot();
         self.try_ask(owner, What::Save(snapshot.clone()))?;
+
+        // A container has the storage itself, but a program of the host only gets the database.
+        let program = self.system.program(owner);
+        if let Some((place, path)) = program.shared_sqlite.clone().zip(program.sqlite.as_ref())
+            && launch.container.is_none()
+        {
+            self.storage.ask(&StorageOrder::CopyDatabase { place, target: snapshot.join(path) })?;
+        }
+
         let files = snapshot.is_dir().then(|| snapshot.display().to_string());
-        let machine = Machine::new(&Setup { files, ..self.setup(host, launch) });
-        self.hosts[host].machine = Some(machine.map_err(|why| anyhow!(why))?);
+        self.create_machine(host, Setup { files, ..self.setup(host, launch) })?;
         _ = std::fs::remove_dir_all(snapshot);
         Ok(())
     }
@@ -276,6 +310,10 @@ impl<'a> Simulated<'a> {
     }
 
     fn ask_to_run(&mut self, host: HostId, input: Input) -> wire::Report {
+        if let Some(notices) = self.storage.news_for(host) {
+            self.ask(host, What::Notify(notices));
+        }
+
         let now = self.now;
         // The machine adds the date, which undoes any wrapping.
         let wall = (self.disks.age + now).wrapping_add_signed(self.hosts[host].clock_shift);
@@ -307,7 +345,14 @@ impl<'a> Simulated<'a> {
     }
 
     fn crash(&mut self, host: HostId, loss: DiskLoss) {
-        let report = self.ask(host, What::Crash { undone: 0, loss });
+        let mut report = self.ask(host, What::Crash { undone: 0, loss });
+        if loss != DiskLoss::KeepAll && self.storage.computer(self.system).contains(&host) {
+            let shared = self.storage.cut_power(self.now, loss);
+            let shared = self.or_fail(host, shared);
+            report.lost += shared.lost;
+            report.effects.extend(shared.effects);
+        }
+
         let Host { wake, syncs, is_paused, .. } = &mut self.hosts[host];
         (*wake, *syncs, *is_paused) = Default::default();
         self.hosts[host].served.clear();
@@ -361,7 +406,8 @@ impl<'a> Simulated<'a> {
             }
             MachineEvent::Writes(_) => return None,
             MachineEvent::OutOfSpace => Event::OutOfSpace(host),
-            MachineEvent::FileOperation { thread, operation, frames } => {
+            MachineEvent::FileOperation { thread, mut operation, frames } => {
+                storage::use_common_name(self.system, host, &mut operation);
                 Event::FileOperation(FileAccess { host, thread, operation, frames })
             }
             MachineEvent::NotTested(limit, file) => Event::WritesKept(host, limit, file),
@@ -451,8 +497,7 @@ impl Backend for Simulated<'_> {
         if let Some(owner) = self.system.program(host).disk_of {
             self.clone_disk(owner, host, &launch)?;
         } else if self.hosts[host].machine.is_none() {
-            let machine = Machine::new(&self.setup(host, &launch)).map_err(|why| anyhow!(why))?;
-            self.hosts[host].machine = Some(machine);
+            self.create_machine(host, self.setup(host, &launch))?;
             self.ask(host, What::SetDiskFull(self.hosts[host].is_disk_full));
         }
         if self.disks.is_complete {
@@ -504,7 +549,11 @@ impl Backend for Simulated<'_> {
                 *own = doze;
                 *wake = wake.map(|_| self.now);
             }
-            Signal::ReportFileOperations => _ = self.ask(host, What::ReportFileOperations),
+            Signal::ReportFileOperations => {
+                self.ask(host, What::ReportFileOperations);
+                let result = self.storage.follow();
+                self.or_fail(host, result);
+            }
             Signal::FinishFileOperation { thread, fails } => {
                 self.run(host, Input::FinishFileOperation { thread, fails });
             }
@@ -569,11 +618,7 @@ impl Backend for Simulated<'_> {
 
     fn save(&mut self, host: HostId, directory: &Path) -> Result<()> {
         self.try_ask(host, What::SaveLayer(self.disks.own_layer(host)))?;
-        self.try_ask(host, What::Save(directory.into()))?;
-        if self.system.program(host).container.is_some() {
-            self.volumes.merge(self.system.program(host), directory, &self.disks.volumes())?;
-        }
-        Ok(())
+        self.try_ask(host, What::Save(directory.into()))
     }
 
     fn share_files(&mut self, host: HostId) -> Result<()> {
@@ -593,7 +638,9 @@ impl Backend for Simulated<'_> {
 
     fn observe_server(&mut self, host: HostId, prepare: Launch) -> bool {
         let (disk, draft) = (self.disks.observed(host), self.disks.snapshot());
-        let setup = Setup { stalls: false, ..self.setup(host, &prepare) };
+        let spare = (!disk.exists()).then(|| self.spare_storage(host)).flatten();
+        let storage = spare.as_ref().map(Storage::socket);
+        let setup = Setup { stalls: false, storage, ..self.setup(host, &prepare) };
         if !disk.exists()
             && standalone::run(&setup, prepare, self.disks.age).is_some_and(|it| it.save(&draft))
         {
@@ -608,14 +655,41 @@ impl Backend for Simulated<'_> {
         let (snapshot, setup) = (self.disks.snapshot(), self.setup(host, &launch));
         self.try_ask(host, What::Save(snapshot.clone())).ok()?;
         let files = Some(snapshot.display().to_string());
-        let setup = Setup { files, stalls: false, reports_time_slices: false, ..setup };
+        let spare = self.spare_storage(host);
+        let storage = spare.as_ref().map(Storage::socket);
+        let setup = Setup { files, storage, stalls: false, reports_time_slices: false, ..setup };
         let finished = standalone::run(&setup, launch, self.disks.age + self.now);
         _ = std::fs::remove_dir_all(snapshot);
         Some(finished?.stdout)
     }
 
     fn sqlite_changes(&mut self, host: HostId) -> Vec<wire::SqliteDatabase> {
-        self.ask(host, What::ReportSqliteChanges).databases
+        let mut databases = self.ask(host, What::ReportSqliteChanges).databases;
+        let shared = self.storage.take_databases(self.system, host);
+        databases.extend(self.or_fail(host, shared));
+        databases
+    }
+
+    fn file_changes(&mut self) -> Result<Vec<FileChange>> {
+        self.storage.take_files()
+    }
+
+    fn on_same_computer(&self, host: HostId) -> Vec<HostId> {
+        let mut hosts = self.storage.computer(self.system);
+        let is_on_it = hosts.contains(&host);
+        hosts.retain(|other| is_on_it && *other != host);
+        hosts
+    }
+
+    fn save_storage(&mut self) -> Result<()> {
+        self.storage.ask(&StorageOrder::Save).map(drop)
+    }
+
+    fn reset_storage(&mut self) -> Result<()> {
+        for host in self.storage.reset(self.system, self.disks)? {
+            self.signal(host, Signal::ResetDisk);
+        }
+        Ok(())
     }
 
     fn other_port(&self, host: HostId) -> Option<u16> {

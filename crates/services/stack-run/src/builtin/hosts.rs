@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use litemap::LiteMap;
 use splitbrain_machine::hooks::{Origin, Waiting};
+use splitbrain_machine::shared_files::FileChange;
 use splitbrain_machine::wire::SqliteDatabase;
 use splitbrain_stack_model::config::{Builtin, Received, Selector, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
@@ -359,6 +360,22 @@ impl Backend for BuiltinHosts<'_> {
 
     fn sqlite_changes(&mut self, host: HostId) -> Vec<SqliteDatabase> {
         self.inner.sqlite_changes(host)
+    }
+
+    fn file_changes(&mut self) -> Result<Vec<FileChange>> {
+        self.inner.file_changes()
+    }
+
+    fn on_same_computer(&self, host: HostId) -> Vec<HostId> {
+        self.inner.on_same_computer(host)
+    }
+
+    fn save_storage(&mut self) -> Result<()> {
+        self.inner.save_storage()
+    }
+
+    fn reset_storage(&mut self) -> Result<()> {
+        self.inner.reset_storage()
     }
 
     fn inspect_disk(&mut self, host: HostId, launch: Launch) -> Option<Vec<u8>> {

@@ -76,7 +76,9 @@ impl References {
         let (mask, accepted) = (self.mask(), self.accepted(trial));
         let view = |trial: &Trial| {
             let mut view = mask.view(&trial.facts);
-            view.retain(|it, _| self.kind != PairKind::Retry || it.0 < FactKind::Duplicate);
+            // A failed attempt may leave a new file behind, which nothing refers to.
+            let is_data = |kind| kind < FactKind::Duplicate || kind == FactKind::File;
+            view.retain(|it, _| self.kind != PairKind::Retry || is_data(it.0));
             view
         };
         let actual = view(trial);
@@ -265,6 +267,8 @@ pub(super) fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contr
             FactKind::Called => "call",
             FactKind::Read => "response",
             FactKind::Key => "changed key",
+            FactKind::NewFile => "new file",
+            FactKind::File => "changed file",
         };
         let mut rows = Some(without(own, other)).filter(|it| !it.is_empty()).unwrap_or(own.into());
         let is_partial = rows.len() < own.len() && own.iter().any(|it| !rows.contains(it));

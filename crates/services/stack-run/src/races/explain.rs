@@ -154,6 +154,9 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         Some((FactKind::Called, name)) => format!("the calls to {name} differ"),
         Some((FactKind::Duplicate, name)) => format!("two rows get the same {name}"),
         Some((FactKind::Key, name)) => format!("the key {name} ends up with a different value"),
+        Some((FactKind::NewFile | FactKind::File, name)) => {
+            format!("{name} ends up with different contents")
+        }
         Some((_, name)) => {
             let others =
                 difference.subjects.iter().filter(|it| it.0 <= FactKind::Deleted && it.1 != *name);
@@ -193,9 +196,10 @@ pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> H
         return Harm::Error;
     }
     let only_adds_rows = difference.subjects.iter().all(|subject @ (kind, _)| {
-        *kind == FactKind::Inserted && difference.surplus.contains(subject)
+        matches!(kind, FactKind::Inserted | FactKind::NewFile)
+            && difference.surplus.contains(subject)
     });
-    if !has_extra(FactKind::Inserted) {
+    if !has_extra(FactKind::Inserted) && !has_extra(FactKind::NewFile) {
         return Harm::WrongData;
     }
     // An unwanted row matters if a request checks that table, or if both users were told it worked.
@@ -321,7 +325,10 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
             Pattern::CHECK_THEN_INSERT
         }
         _ if inserts_what_it_checked => Pattern::WRITE_SKEW,
-        _ if has_surplus(FactKind::Inserted) || has_surplus(FactKind::Called) => {
+        _ if [FactKind::Inserted, FactKind::NewFile, FactKind::Called]
+            .map(has_surplus)
+            .contains(&true) =>
+        {
             Pattern::CHECK_THEN_ACT
         }
         _ if !is_same_row && (has_surplus(FactKind::Updated) || has_surplus(FactKind::Deleted)) => {

@@ -46,6 +46,10 @@ pub enum FactKind {
     Read,
     /// A key in Redis has changed.
     Key,
+    /// A file in the shared storage has been created.
+    NewFile,
+    /// Such a file has been changed or removed.
+    File,
 }
 
 /// The IDs that a trial has generated, each with its placeholder.
@@ -204,6 +208,11 @@ impl Fact {
         row.insert("HTTP".into(), response.status.into());
         row.extend(response.header("location").map(|it| ("Location".into(), it.into())));
         Self::new(FactKind::Read, request, &row, ids)
+    }
+
+    pub(crate) const fn of_kind(mut self, kind: FactKind) -> Self {
+        self.subject.0 = kind;
+        self
     }
 
     pub(crate) fn is_row(&self) -> bool {

@@ -73,8 +73,11 @@ impl<'a> SetupCache<'a> {
         let key = Fingerprint::of(&(project, build, std::mem::discriminant(&stage))).0;
         let programs = stage.programs(system, installed);
         let settings = Settings::new(system, installed, stage, &programs);
-        let copied =
-            programs.iter().flat_map(|id| files::copied_for(&system.programs[*id])).collect();
+        let copied = programs
+            .iter()
+            .flat_map(|id| files::copied_for(&system.programs[*id]))
+            .chain(files::copied_to_stores(system))
+            .collect();
         Some(Self { system, stage, storage, key, settings, copied })
     }
 

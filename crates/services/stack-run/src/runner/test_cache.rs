@@ -41,6 +41,7 @@ impl Inputs {
         mut files: BTreeSet<FileInput>,
     ) -> Self {
         files.extend(system.programs.iter().flat_map(files::copied_for));
+        files.extend(files::copied_to_stores(system));
         Self { settings: Settings::of_test(system, installed), files }
     }
 

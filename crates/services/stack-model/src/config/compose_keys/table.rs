@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use self::Support::{Depends, Inconclusive, NoEffect, Simulated};
 use super::values::{
-    are_bind_or_tmpfs_options, are_plain_capabilities, are_plain_network_options,
+    are_bind_options, are_plain_capabilities, are_plain_network_options,
     are_plain_security_options, are_plain_sysctls, is_ample_limit, is_ample_shared_memory,
     is_empty, is_known_network_mode, is_one_of, is_own_platform, is_true, is_unlimited,
 };
@@ -295,9 +295,9 @@ pub(super) const TOP_LEVEL: &[Row] = &[
         note: "only the local driver is simulated",
     },
     Row {
-        support: Depends(are_bind_or_tmpfs_options),
+        support: Depends(are_bind_options),
         keys: "volumes.*.driver_opts",
-        note: "only the options for a bind or tmpfs mount are simulated",
+        note: "only the options for a bind mount are simulated",
     },
     Row {
         support: Inconclusive,

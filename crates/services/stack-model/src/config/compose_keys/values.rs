@@ -98,9 +98,9 @@ pub(super) fn are_plain_network_options(value: &Value) -> bool {
     names.all(|name| name.ends_with(".bridge.name") || name.ends_with(".driver.mtu"))
 }
 
-pub(super) fn are_bind_or_tmpfs_options(value: &Value) -> bool {
+pub(super) fn are_bind_options(value: &Value) -> bool {
     let mut flags = texts(&value["o"]).flat_map(|flags| flags.split(','));
-    value["type"] == "tmpfs" || flags.any(|flag| ["bind", "rbind"].contains(&flag))
+    flags.any(|flag| ["bind", "rbind"].contains(&flag))
 }
 
 pub(super) fn is_one_of(value: &Value, choices: &[&str]) -> bool {

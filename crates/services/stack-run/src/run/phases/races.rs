@@ -16,6 +16,7 @@ mod database;
 mod days;
 mod driver;
 mod explorer;
+mod files;
 mod pairs;
 mod redis;
 mod restarts;

@@ -108,7 +108,7 @@ fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
         };
         run.world.backend.save(host, &disks.saved(host)).map_err(failed)?;
     }
-    Ok(())
+    run.world.backend.save_storage().map_err(Halt::because)
 }
 
 /// Runs a step or a machine's own setup command, unless it has already begun.
@@ -144,7 +144,7 @@ fn run_step(run: &mut Run<'_>, id: ProgramId, begun: &mut BTreeSet<ProgramId>) -
     program.hosts.iter().copied().try_for_each(|host| complete(run, host, command))
 }
 
-/// Stops the machines that share a volume with a step, so that the two can exchange files.
+/// Stops the machines whose anonymous volumes a step gets, so that the two can exchange files.
 fn take_over_volumes(run: &mut Run<'_>, step: &Program) -> Result<(), Halt> {
     let system = run.system;
     let volumes =

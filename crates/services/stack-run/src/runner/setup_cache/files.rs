@@ -6,12 +6,26 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_machine::folders::tree;
 use splitbrain_machine::inputs::{Access, FileInput, FileState};
+use splitbrain_machine::storage::{Contents, Store};
 use splitbrain_stack_model::config::{Container, Program, Role, System};
 
 /// The files that splitbrain itself copies to a program's disk.
 pub(crate) fn copied_for(program: &Program) -> Vec<FileInput> {
     let volumes = program.containers().flat_map(Container::copied_directories);
     volumes.chain(program.files.as_deref()).flat_map(in_tree).collect()
+}
+
+/// The files that splitbrain itself copies to the shared storage.
+pub(crate) fn copied_to_stores(system: &System) -> Vec<FileInput> {
+    let inputs = |store: &Store| match &store.contents {
+        Contents::Volume(initial) => initial.host_path().map(in_tree).unwrap_or_default(),
+        Contents::File(path) => {
+            let (access, state) = (Access::Read, FileState::of(path, Access::Read));
+            vec![FileInput { path: path.into(), access, state }]
+        }
+        Contents::Directory(_) => Vec::new(),
+    };
+    system.stores.iter().flat_map(inputs).collect()
 }
 
 /// The current state of a directory and everything in it.

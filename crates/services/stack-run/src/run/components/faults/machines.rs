@@ -21,9 +21,22 @@ const POWER_CUT_LOSSES: [DiskLoss; 4] =
 pub(super) fn hit_all(world: &mut World<'_>, fault: &Fault, names: &[String]) -> Option<Hit> {
     let targets = names.iter().filter_map(|it| world.system.target(it));
     let all = set_of(targets.flat_map(|it| world.system.hosts_of(world.resolve(it))));
-    let (hosts, mut effects, steps): (Vec<_>, Vec<_>, Vec<_>) =
-        all.into_iter().filter_map(|it| hit(world, fault, it, None)).collect();
-    let (first, mut effect) = (*hosts.first()?, effects.pop()?);
+
+    let (mut hosts, mut last_effect, mut steps) = (Vec::new(), None, Vec::new());
+    for (host, effect, undo) in all.into_iter().filter_map(|it| hit(world, fault, it, None)) {
+        let (victims, effect) = match effect {
+            FaultEffect::Together { hosts, effect } => (hosts, *effect),
+            effect => (vec![host], effect),
+        };
+        hosts.extend(victims);
+        last_effect = Some(effect);
+        match undo {
+            Undo::All(all) => steps.extend(all),
+            undo => steps.push(undo),
+        }
+    }
+
+    let (first, mut effect) = (*hosts.first()?, last_effect?);
     if hosts.len() > 1 {
         effect = FaultEffect::Together { hosts, effect: effect.into() };
     }
@@ -39,7 +52,7 @@ pub(super) fn hit(
 ) -> Option<Hit> {
     let (state, time) = (&world.hosts[host], fault.duration());
     let is_machine = world.system.role(host) == Role::Machine;
-    if !is_machine || !state.is_running || state.may_exit || state.paused_until.is_some() {
+    if !is_machine || !state.is_running || is_busy(world, host) {
         return None;
     }
     let (loss, cause, effect) = match fault.kind {
@@ -74,12 +87,42 @@ pub(super) fn hit(
         ),
         _ => return None,
     };
+
+    let others = if loss == DiskLoss::KeepAll { Vec::new() } else { on_same_power(world, host)? };
     if let Some(to) = unsent {
         world.drop_last(to);
     }
-    world.record.log(host, EntryKind::Exited(cause));
-    world.kill(host, loss);
-    Some((host, effect, Undo::Start(host)))
+    let hosts = [vec![host], others].concat();
+    for &victim in &hosts {
+        world.record.log(victim, EntryKind::Exited(cause.clone()));
+        world.kill(victim, loss);
+    }
+
+    if hosts.len() == 1 {
+        return Some((host, effect, Undo::Start(host)));
+    }
+    let undo = Undo::All(hosts.iter().copied().map(Undo::Start).collect());
+    Some((host, FaultEffect::Together { hosts, effect: effect.into() }, undo))
+}
+
+/// Whether it is stopping, or another fault has paused it.
+fn is_busy(world: &World<'_>, host: HostId) -> bool {
+    world.hosts[host].may_exit || world.hosts[host].paused_until.is_some()
+}
+
+/// The running machines that share storage with this one. A file cannot go back in time under a
+/// running program, so they lose power too. Returns `None` if one of them must not.
+fn on_same_power(world: &World<'_>, host: HostId) -> Option<Vec<HostId>> {
+    let mut others = world.backend.on_same_computer(host);
+    others.retain(|it| world.system.role(*it) == Role::Machine && world.hosts[*it].is_running);
+
+    let may_die = |other: &HostId| {
+        let survives = &world.system.program(*other).survives;
+        let is_allowed =
+            survives.contains(&FaultKind::Crash) || survives.contains(&FaultKind::PowerCut);
+        is_allowed && !is_busy(world, *other)
+    };
+    others.iter().all(may_die).then_some(others)
 }
 
 /// A group loses all of its unsynced writes, because one lucky replica would restore the others.

@@ -16,8 +16,8 @@ pub(super) const LONG_WAIT: u64 = 65 * SECOND;
 pub(super) const BRIEF: u64 = 20 * MS;
 /// No wait continues after this many calls, because a service may poll without a pause.
 const CALLS_MAX: usize = 400;
-/// SQLite's reads cannot be seen, so a worker is assumed to poll it at least this often.
-const SQLITE_PERIOD: u64 = 10 * SECOND;
+/// Reads of SQLite or of a directory cannot be seen, so a worker is assumed to poll this often.
+const UNSEEN_PERIOD: u64 = 10 * SECOND;
 
 #[derive(Default)]
 pub(super) struct Activity {
@@ -48,8 +48,10 @@ impl Activity {
         let (first, mut last) = (run.world.record.calls.len(), BTreeMap::new());
         run.until(LONG_WAIT, |run| run.world.record.calls.len() > first + CALLS_MAX)?;
         let has_sqlite = run.system.programs.iter().any(|program| program.sqlite.is_some());
-        if has_sqlite {
-            self.unseen_period = SQLITE_PERIOD;
+        let sharers =
+            run.system.programs.iter().filter(|it| it.is_service() && it.shares_storage());
+        if has_sqlite || sharers.count() > 1 {
+            self.unseen_period = UNSEEN_PERIOD;
         }
         for (id, call) in service_calls(run, 0) {
             let period = call.sent - last.insert((call.from, &call.kind), call.sent).unwrap_or(0);

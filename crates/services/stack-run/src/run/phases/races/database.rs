@@ -13,9 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) use checkpoints::Checkpoint;
 use checkpoints::Copies;
 use session::Session;
+use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::ProgramId;
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Start};
 
+use super::files::{Files, FilesSnapshot};
 use super::redis::{Keys, Values, ValuesSnapshot};
 use crate::races::facts::{Fact, Ids};
 use crate::races::step::Step;
@@ -36,6 +38,7 @@ pub(super) struct Database {
     /// The services that keep data in their files, and whether those have changed since the setup.
     pub(super) data_disks: BTreeMap<ProgramId, bool>,
     pub(super) values: Values,
+    pub(super) files: Files,
     session: Session,
     /// The number of calls whose writes the tables reflect.
     seen: usize,
@@ -52,6 +55,7 @@ pub(super) struct Database {
 pub(super) struct Snapshot {
     tables: Vec<Rows>,
     values: ValuesSnapshot,
+    files: FilesSnapshot,
 }
 
 /// What has been sent to the SQL servers since the last snapshot.
@@ -99,12 +103,13 @@ impl Database {
         }
 
         self.read_sqlite(run)?;
-        Ok(Snapshot { tables: self.rows(), values: self.values.snapshot(run)? })
+        let (values, files) = (self.values.snapshot(run)?, self.files.snapshot(run)?);
+        Ok(Snapshot { tables: self.rows(), values, files })
     }
 
-    /// What has happened to the tables between a snapshot and the latest one.
+    /// What has happened to the tables and shared files between a snapshot and the latest one.
     pub(super) fn row_changes(&self, run: &Run<'_>, before: &Snapshot, ids: &Ids) -> Vec<Fact> {
-        let mut facts = Vec::new();
+        let mut facts = self.files.changes(&before.files, ids);
         for (position, table) in self.tables.iter().enumerate() {
             let before = before.rows(position);
             if table.is_compared && table.rows != before {
@@ -126,21 +131,33 @@ impl Database {
         self.values.changes(&before.values, ids)
     }
 
-    /// Learns which columns have changed since a snapshot, although there were no requests.
+    /// Learns which columns and files have changed since a snapshot, although there were no requests.
     pub(super) fn find_ticking_columns(&mut self, before: &Snapshot) {
+        self.files.find_ticking(&before.files);
         for (position, table) in self.tables.iter_mut().enumerate() {
             table.find_ticking_columns(&before.rows(position));
         }
     }
 
-    pub(super) fn changed_disks(&self) -> Vec<ProgramId> {
-        let changed = self.data_disks.iter().filter(|(_, has_changed)| **has_changed);
-        changed.map(|(service, _)| *service).collect()
+    /// The services whose files must be reset. Those that share storage go together.
+    pub(super) fn changed_disks(&self, system: &System) -> Vec<ProgramId> {
+        let has_changed = |service: &ProgramId| self.data_disks.get(service) == Some(&true);
+        let shares = |id: &ProgramId| {
+            system.programs[*id].is_service() && system.programs[*id].shares_storage()
+        };
+
+        let is_shared_changed = system.programs.keys().any(|id| shares(&id) && has_changed(&id));
+        let is_reset = |id: &ProgramId| has_changed(id) || is_shared_changed && shares(id);
+        system.programs.keys().filter(is_reset).collect()
     }
 
     /// Starts afresh after the changed disks have been reset.
     pub(super) fn forget_disks(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
-        let services = self.changed_disks();
+        let services = self.changed_disks(run.system);
+        if services.iter().any(|service| run.system.programs[*service].shares_storage()) {
+            self.files.forget();
+        }
+
         let is_reset = |table: &&mut Table| {
             table.is_sqlite() && services.contains(&run.system.hosts[table.location.host].program)
         };
@@ -192,7 +209,12 @@ impl Database {
         let (calls, mut writes) = (&run.world.record.calls.raw, Writes::default());
         for call in &calls[std::mem::replace(&mut self.seen, calls.len())..] {
             if call.may_write() {
-                self.data_disks.entry(call.kind.to).and_modify(|has_changed| *has_changed = true);
+                // What one service reads, another one may have written.
+                let shares = |id: ProgramId| run.system.programs[id].shares_storage();
+                let is_shared = call.is_file_operation() && shares(call.kind.to);
+                for (service, has_changed) in &mut self.data_disks {
+                    *has_changed |= *service == call.kind.to || is_shared && shares(*service);
+                }
             }
 
             let server = run.system.program(call.to);

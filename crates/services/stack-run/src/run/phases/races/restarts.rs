@@ -29,12 +29,15 @@ impl Driver<'_, '_> {
     /// Puts back the rows, keys and files from the setup.
     pub(super) fn restore(&mut self) -> Result<(), Halt> {
         self.database.restore(self.run)?;
-        let programs = self.database.changed_disks();
+        let programs = self.database.changed_disks(self.run.system);
         if programs.is_empty() {
             return Ok(());
         }
         for host in self.stop(&programs) {
             self.run.world.reset_disk(host);
+        }
+        if programs.iter().any(|id| self.run.system.programs[*id].shares_storage()) {
+            self.run.world.backend.reset_storage().map_err(Halt::because)?;
         }
         self.start_again(&programs)?;
         self.database.forget_disks(self.run)

@@ -107,10 +107,8 @@ impl Values {
             }
 
             let name = Row::from_iter([("key".into(), Value::from(name.as_str()))]);
-            facts.extend(Fact::update(pattern, &name, rows, ids).map(|mut fact| {
-                fact.subject.0 = FactKind::Key;
-                fact
-            }));
+            let update = Fact::update(pattern, &name, rows, ids);
+            facts.extend(update.map(|fact| fact.of_kind(FactKind::Key)));
         }
         facts
     }

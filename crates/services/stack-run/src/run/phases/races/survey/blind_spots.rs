@@ -73,7 +73,8 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     }));
 
     let tables = database.tables.iter().flat_map(Table::names);
-    let names = Vec::from_iter(tables.chain(written.into_iter().cloned()));
+    let names =
+        Vec::from_iter(tables.chain(written.into_iter().cloned()).chain(database.files.groups()));
     for name in races.unmatched_ignored(&names) {
         totals.notes.insert(format!("{name:?} under [races] matches no table, column or key"));
     }
@@ -136,10 +137,12 @@ fn is_checked(system: &System, step: &Step) -> bool {
     })
 }
 
-/// Machines don't share files, so they would never meet in a database that they share in reality.
+/// Host programs don't share files, so they would never meet in a database that they share in
+/// reality. Containers only share what they mount, as in Docker.
 pub(in crate::run::phases::races) fn note_unshared_files(driver: &mut Driver<'_, '_>) {
-    let Driver { database, totals, .. } = driver;
-    let files = database.tables.iter().filter(|table| table.is_sqlite());
+    let Driver { run, database, totals, .. } = driver;
+    let is_on_host = |table: &&Table| run.system.program(table.location.host).container.is_none();
+    let files = database.tables.iter().filter(|table| table.is_sqlite()).filter(is_on_host);
     let mut hosts = BTreeMap::<_, BTreeSet<_>>::new();
     for Location { host, database } in files.map(|table| &table.location) {
         let outside_disk = database.as_ref().filter(|path| !path.starts_with(DISK));

@@ -7,6 +7,7 @@ use splitbrain_stack_model::messages::http::Message;
 use splitbrain_stack_model::protocol::CallClass;
 
 use crate::races::step::{Step, Uncompared};
+use crate::races::tables::Table;
 use crate::races::vary::walk;
 use crate::record::Call;
 use crate::record::footprint::{Footprint, is_redis, target};
@@ -73,6 +74,10 @@ fn describe_writes(system: &System, database: &Database, step: &mut Step, calls:
     step.writes_ignored |= step.footprint.written.iter().any(|name| system.races.ignores(name));
 
     for call in calls.iter().filter(|call| call.may_write() || call.class == CallClass::Opaque) {
+        let is_plain_file = call.is_file_operation() && !call.is_sqlite_commit();
+        if is_plain_file && is_shared_and_compared(system, database, call) {
+            continue;
+        }
         if let Some(store) = uncompared_store(system, database, call) {
             step.uncompared.entry(store).or_default().insert(target(call).into());
         }
@@ -112,12 +117,25 @@ pub(super) fn describe_resources(driver: &mut Driver<'_, '_>, position: usize, i
     }
 }
 
+fn is_shared_and_compared(system: &System, database: &Database, write: &Call) -> bool {
+    let container = system.program(write.from).container.as_ref();
+    let place =
+        container.zip(write.payload.first()).and_then(|(it, path)| it.place_of(path.as_ref()));
+    place.is_some_and(|place| database.files.compares(&place))
+}
+
 /// The store that a write goes to, unless the trials compare it directly.
 fn uncompared_store(system: &System, database: &Database, call: &Call) -> Option<Uncompared> {
     let server = system.program(call.to);
     let has_tables = database.tables.iter().any(|table| table.location.host == call.to);
     if call.is_sqlite_commit() {
-        (!has_tables).then(|| Uncompared::Sqlite(call.resource.name().into()))
+        // A shared database is listed under the first service that mounts it.
+        let is_shared = |table: &Table| {
+            server.shares_storage()
+                && table.location.database.as_deref() == Some(call.resource.name())
+        };
+        let is_read = has_tables || database.tables.iter().any(is_shared);
+        (!is_read).then(|| Uncompared::Sqlite(call.resource.name().into()))
     } else if call.is_file_operation() {
         Some(Uncompared::Files(server.name.clone()))
     } else {
