@@ -38,13 +38,13 @@ pub(crate) struct Description {
     architecture: String,
     os: String,
     pub(crate) config: Option<Config>,
-    pub(crate) rootfs: RootFs,
+    rootfs: RootFs,
 }
 
 #[derive(Deserialize, Default)]
 #[serde(default)]
-pub(crate) struct RootFs {
-    pub(crate) diff_ids: Vec<String>,
+struct RootFs {
+    diff_ids: Option<Vec<String>>,
 }
 
 /// Go writes an empty list or map as `null`.
@@ -73,13 +73,23 @@ impl Description {
         let description: Self = serde_json::from_slice(json).context("its config is damaged")?;
         let Self { architecture, os, .. } = &description;
         ensure!(
-            os == "linux" && architecture == ARCHITECTURE,
+            is_this_platform(os, architecture),
             "it is for {}/{}, but this computer can only simulate linux/{ARCHITECTURE}",
             os.escape_debug(),
             architecture.escape_debug()
         );
         Ok(description)
     }
+
+    /// The digest of each layer's uncompressed tar stream.
+    pub(crate) fn layer_digests(&self) -> &[String] {
+        self.rootfs.diff_ids.as_deref().unwrap_or_default()
+    }
+}
+
+/// Some builders use the kernel's name for an architecture.
+pub(crate) fn is_this_platform(os: &str, architecture: &str) -> bool {
+    os == "linux" && [ARCHITECTURE, std::env::consts::ARCH].contains(&architecture)
 }
 
 impl Config {

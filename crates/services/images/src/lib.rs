@@ -18,7 +18,10 @@ mod engine;
 pub mod host;
 mod image;
 mod link;
+mod manifest;
+mod members;
 mod paths;
+mod pax;
 mod store;
 #[cfg(test)]
 mod tests;

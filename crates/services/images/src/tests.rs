@@ -1,11 +1,13 @@
 //! Unpacks archives that are built here, including hostile ones.
 
+mod formats;
+
 use std::fs;
 use std::path::Path;
 
 use serde_json::json;
 use sha2::{Digest, Sha256};
-use tar::EntryType::{self, Directory, Link, Regular, Symlink};
+use tar::EntryType::{self, Directory, Link, Regular, Symlink, XGlobalHeader, XHeader};
 use tempfile::TempDir;
 
 use crate::compose::{Project, nanoseconds};
@@ -32,7 +34,8 @@ fn header(kind: EntryType, name: &str, size: u64, target: &str) -> tar::Header {
 fn layer(entries: &[Entry<'_>]) -> Vec<u8> {
     let mut builder = tar::Builder::new(Vec::new());
     for &(kind, name, text) in entries {
-        let (contents, target) = if kind == Regular { (text, "") } else { ("", text) };
+        let has_contents = [Regular, XHeader, XGlobalHeader].contains(&kind);
+        let (contents, target) = if has_contents { (text, "") } else { ("", text) };
         let header = header(kind, name, contents.len() as u64, target);
         builder.append(&header, contents.as_bytes()).unwrap();
     }
