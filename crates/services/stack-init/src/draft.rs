@@ -5,6 +5,7 @@ mod commands;
 mod concurrency;
 mod inventory;
 mod mail;
+mod migration_script;
 mod migrations;
 mod omissions;
 mod rails;
@@ -19,6 +20,7 @@ use splitbrain_term::text::shown;
 
 use crate::client::client_draft::ClientDraft;
 use crate::client::openapi;
+use crate::containers::roles::names_dashboard;
 use crate::document::{Document, GUESS, Names, TODO, inline, key, wrap};
 use crate::project::sensitive::DUMMY;
 use crate::project::shell;
@@ -107,7 +109,8 @@ pub(crate) fn of(project: &Project) -> Result<Option<Draft>> {
 fn entry_point(apps: &[App]) -> Option<&App> {
     apps.iter().min_by_key(|app| {
         let has_usual_name = ["web", "app", "api", "backend", "server"].contains(&&*app.name);
-        (app.is_worker(), app.service.ports.is_empty(), !has_usual_name)
+        let is_dashboard = names_dashboard(&app.name);
+        (app.is_worker(), is_dashboard, app.service.ports.is_empty(), !has_usual_name)
     })
 }
 
@@ -385,9 +388,11 @@ impl<'a> Writer<'a> {
             }
             self.program(&name, app, &command);
         }
+        // Several apps may share a package with the migrations.
+        let mut sources = BTreeSet::new();
         for app in apps.iter().filter(|it| migrated.insert(&it.package.directory)) {
             if let Some((command, file)) =
-                migrations::of_tool(project, app).filter(|it| !it.0.is_empty())
+                migrations::of_tool(project, app).filter(|(_, file)| sources.insert(file.clone()))
             {
                 let name = self.step("migrate");
                 self.document.guess(&format!("based on {file}."));

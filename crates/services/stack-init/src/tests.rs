@@ -104,6 +104,44 @@ fn a_compose_project_becomes_presets_and_host_commands() {
 }
 
 #[test]
+fn the_declared_migration_script_runs_wherever_it_is_in_the_workspace() {
+    let compose = "services: { db: { image: postgres }, web: { build: ., ports: [80], \
+                   environment: [DATABASE_URL=postgres://db/shop] } }";
+
+    for (own, member, expected) in [
+        ("", r#""db:migrate": "drizzle-kit migrate""#, "\"cd apps/api && drizzle-kit migrate\""),
+        ("", r#""upgrade": "knex migrate:latest""#, "\"cd apps/api && knex migrate:latest\""),
+        (
+            r#""migrate": "npm run migrate -w api","#,
+            r#""migrate": "umzug up""#,
+            "api && umzug up\"",
+        ),
+        (r#""migrate:down": "undo", "db-migrate": "apply","#, "", "run = \"apply\"\n!undo"),
+        ("", r#""migrate:new": "create""#, "-f apps/api/sql/0_a.sql -f apps/api/sql/1_b.sql"),
+    ] {
+        let root = format!(
+            r#"{{ "workspaces": ["apps/*"], "scripts": {{ {own} "start": "node apps/api/a.js" }} }}"#
+        );
+        let files = [
+            ("compose.yaml", compose),
+            ("package.json", &root),
+            ("apps/api/package.json", &format!(r#"{{ "scripts": {{ {member} }} }}"#)),
+            ("apps/api/sql/0_a.sql", "create table a (b int);"),
+            ("apps/api/sql/1_b.sql", "alter table a add c int;"),
+        ];
+        check(&files, expected);
+    }
+}
+
+#[test]
+fn a_makefiles_migration_runs_unless_it_needs_a_container() {
+    for (recipe, expected) in [("./upgrade", "make migrate"), ("docker compose run db", "!make ")] {
+        let makefile = format!("migrate:\n\t{recipe}\n");
+        check(&[("Procfile", "web: serve"), ("Makefile", &makefile)], expected);
+    }
+}
+
+#[test]
 fn the_default_of_a_secret_build_argument_stays_out_of_the_draft() {
     let dockerfile = "FROM node\nARG NPM_TOKEN=Zq81kd02\nENV REGISTRY=$NPM_TOKEN\nCMD node app.js";
     check(&[("Dockerfile", dockerfile), ("package.json", "{}")], "REGISTRY\n!Zq81kd02");

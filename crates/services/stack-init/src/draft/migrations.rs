@@ -3,24 +3,14 @@
 use splitbrain_core::SharedSort;
 
 use super::apps::App;
+use super::migration_script;
 use super::servers::{POSTGRES, Server};
 use crate::document::literal;
 use crate::project::shell::quote;
 use crate::project::{Project, depth, file_name, is_test, parent, regex, relative};
 
-/// The usual command for the app's migration tool, and the file that shows which tool it uses.
+/// The app's migration script or the usual command for its tool, and the file that shows it.
 pub(crate) fn of_tool(project: &Project, app: &App) -> Option<(String, String)> {
-    const SCRIPTS: [&str; 9] = [
-        "migrate:deploy",
-        "db:migrate",
-        "migrate:up",
-        "migrate:latest",
-        "migration:run",
-        "migrations:run",
-        "migrate",
-        "db:setup",
-        "db:init",
-    ];
     let (package, find) = (&app.package, |name| project.find(&app.package.directory, name));
     let local = |path: &str| quote(&relative(&app.directory, path));
     let has_migrations = project.under(&package.directory).any(|it| it.contains("migrations/"));
@@ -39,11 +29,18 @@ pub(crate) fn of_tool(project: &Project, app: &App) -> Option<(String, String)> 
             "." => ("python3 -m alembic upgrade head".into(), file),
             other => (format!("cd {other} && python3 -m alembic upgrade head"), file),
         }
+    } else if let Some(script) = migration_script::of_package(project, app) {
+        return Some(script);
+    } else if !package.uses(&["prisma"])
+        && let Some(script) = migration_script::of_workspace(project, app)
+    {
+        return Some(script);
     } else if let Some(file) = find("schema.prisma") {
-        (format!("prisma {}", if has_migrations { "migrate deploy" } else { "db push" }), file)
-    } else if let Some(name) = SCRIPTS.iter().find(|it| package.script(it).is_some()) {
-        let command = app.translator(project).task(&format!("npm run {name}")).setup.join(" && ");
-        (if command == "node-pg-migrate" { command + " up" } else { command }, &*package.manifest)
+        let action = if has_migrations { "migrate deploy" } else { "db push" };
+        match local(file).as_str() {
+            "schema.prisma" | "prisma/schema.prisma" => (format!("prisma {action}"), file),
+            path => (format!("prisma {action} --schema {path}"), file),
+        }
     } else {
         let tools = [
             ("knex", "knex migrate:latest", has_migrations),
@@ -52,9 +49,22 @@ pub(crate) fn of_tool(project: &Project, app: &App) -> Option<(String, String)> 
             ("rails", "bundle exec rails db:prepare", true),
             ("laravel", "php artisan migrate --force", true),
         ];
-        (tools.iter().find(|it| it.2 && package.uses(&[it.0]))?.1.into(), &*package.manifest)
+        let tool = tools.iter().find(|(name, _, applies)| *applies && package.uses(&[name]));
+        let Some((_, command, _)) = tool else { return of_makefile(project, app) };
+        ((*command).into(), &*package.manifest)
     };
     Some((command, file.into()))
+}
+
+/// A `migrate` target, unless it needs a container or has the database's address written into it.
+fn of_makefile(project: &Project, app: &App) -> Option<(String, String)> {
+    let file = project.first(&app.directory, &["Makefile"])?;
+    let text = project.text(&file);
+    let target =
+        regex!(r"(?m)^((?:db[-_])?migrate(?:[-_]?up)?):\s*\n((?:\t.*\n?)+)").captures(text)?;
+
+    let needs_more = regex!(r"(?i)docker|compose|://|localhost|\$[({]").is_match(&target[2]);
+    (!needs_more).then(|| (format!("make {}", &target[1]), file))
 }
 
 /// The scripts that a database's container would run when it first starts.
@@ -90,8 +100,18 @@ pub(crate) fn sql_files<'a>(project: &'a Project, server: &Server) -> Vec<&'a st
     };
     let all =
         Vec::from_iter(project.under("").filter(is_forward).filter(|it| !is_for_other_engine(it)));
+    // Numbered files in one directory are migrations, whatever it is called.
+    let is_numbered = |path: &str| regex!(r"^[Vv]?\d+[-_.]").is_match(file_name(path));
+    let has_schema = |path: &&str| project.text(path).to_lowercase().contains("create table");
+    let series = all.iter().copied().filter(|path| is_numbered(path)).filter(has_schema);
+    let series = series.min_by_key(|path| depth(path)).map(parent);
+
     let mut migrations =
         Vec::from_iter(all.iter().copied().filter(|it| parent(it).contains("migrat")));
+    if migrations.is_empty() {
+        migrations.extend(all.iter().filter(|it| is_numbered(it) && Some(parent(it)) == series));
+    }
+
     let number = |path: &str| {
         regex!(r"\d+").find(file_name(path)).and_then(|it| it.as_str().parse::<u64>().ok())
     };
@@ -102,8 +122,7 @@ pub(crate) fn sql_files<'a>(project: &'a Project, server: &Server) -> Vec<&'a st
     if let Some(schema) = schema.filter(|_| starts_late) {
         return vec![*schema];
     } else if migrations.is_empty() {
-        let schemas =
-            all.into_iter().filter(|it| project.text(it).to_lowercase().contains("create table"));
+        let schemas = all.into_iter().filter(has_schema);
         migrations.extend(schemas.min_by_key(|it| depth(it)));
     }
     migrations

@@ -111,6 +111,12 @@ impl Package {
         self.json["scripts"][name].as_str()
     }
 
+    /// The name and the command of each script.
+    pub(crate) fn scripts(&self) -> impl Iterator<Item = (&str, &str)> {
+        let scripts = self.json["scripts"].as_object().into_iter().flatten();
+        scripts.filter_map(|(name, command)| Some((name.as_str(), command.as_str()?)))
+    }
+
     pub(crate) fn nodemon_command(&self, project: &Project) -> Option<String> {
         let file =
             serde_json::from_str::<Value>(project.text(&join(&self.directory, "nodemon.json")));
