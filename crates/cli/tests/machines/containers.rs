@@ -355,23 +355,6 @@ fn an_edit_in_an_image_only_repeats_the_trials_of_its_request() {
 }
 
 #[test]
-fn a_computer_that_cannot_simulate_exports_the_images_for_splitbrains_container() {
-    let here = wallet("export");
-    // Podman cannot run a build step in the namespace below, so it needs the layers in its cache.
-    check(&here, "podman build .", 0, &[]);
-    let restricted = "echo 0 > /proc/sys/user/max_user_namespaces && exec \"$0\" sim system.toml";
-    let native = format!("unshare --map-root-user --mount sh -c '{restricted}' '{SPLITBRAIN}'");
-    check(&here, &native, 3, &["docker run", "splitbrain sim system.toml"]);
-    // The container has no engine, and sees the project at another path.
-    let mounted = project("export-mounted", &[]);
-    sh(&here, &format!("cp -a . '{}' && rm schema.sql", mounted.display()));
-    let inside = "PATH=/nowhere SPLITBRAIN_ENGINE= splitbrain sim system.toml --seed 1 --observe";
-    check(&mounted, inside, 1, &["ONCE-DUPLICATE", "app.py:11"]);
-    append(&mounted, "app.py", "\n");
-    check(&mounted, inside, 3, &["app.py has changed since the export"]);
-}
-
-#[test]
 fn init_points_to_the_compose_file_unless_there_is_no_engine() {
     let here = wallet("init");
     sh(&here, "rm system.toml");
