@@ -8,7 +8,8 @@ use self::Support::{Depends, Inconclusive, NoEffect, Simulated};
 use super::values::{
     are_bind_options, are_plain_capabilities, are_plain_network_options,
     are_plain_security_options, are_plain_sysctls, is_ample_limit, is_ample_shared_memory,
-    is_empty, is_known_network_mode, is_one_of, is_own_platform, is_true, is_unlimited,
+    is_empty, is_known_network_mode, is_one_of, is_own_platform, is_standard_signal, is_true,
+    is_unlimited,
 };
 
 pub(super) struct Row {
@@ -58,17 +59,17 @@ pub(super) const SERVICE: &[Row] = &[
     },
     Row {
         support: Simulated,
-        keys: "restart deploy.restart_policy.{condition,delay,max_attempts,window} depends_on.*.{condition,required,restart} stop_signal stop_grace_period",
+        keys: "restart deploy.restart_policy.{condition,max_attempts} depends_on.*.{condition,required,restart} stop_grace_period",
         note: "",
     },
     Row {
         support: Simulated,
         keys: "healthcheck.{test,interval,timeout,retries,start_period,start_interval,disable}",
-        note: "",
+        note: "the check also runs between its intervals, and no more after its first success",
     },
     Row {
         support: Simulated,
-        keys: "{pre_start,post_start,pre_stop}.{command,user,working_dir,environment} pre_start.{image,per_replica}",
+        keys: "{pre_start,post_start,pre_stop}.{command,user,working_dir,environment} pre_start.image",
         note: "",
     },
     Row {
@@ -128,7 +129,7 @@ pub(super) const SERVICE: &[Row] = &[
     },
     Row {
         support: NoEffect,
-        keys: "deploy.{endpoint_mode,placement,update_config,rollback_config} deploy.resources.reservations.generic_resources ports.mode credential_spec isolation build.isolation",
+        keys: "deploy.{endpoint_mode,placement,update_config,rollback_config} deploy.restart_policy.{delay,window} deploy.resources.reservations.generic_resources ports.mode credential_spec isolation build.isolation",
         note: "they are for Swarm or Windows",
     },
     Row {
@@ -150,6 +151,11 @@ pub(super) const SERVICE: &[Row] = &[
         support: Depends(|value| is_one_of(value, &["volume", "bind", "tmpfs"])),
         keys: "volumes.type",
         note: "only volume, bind and tmpfs mounts are simulated",
+    },
+    Row {
+        support: Depends(is_standard_signal),
+        keys: "stop_signal",
+        note: "SIGTERM takes the place of a real-time signal",
     },
     Row {
         support: Depends(is_known_network_mode),
@@ -210,6 +216,11 @@ pub(super) const SERVICE: &[Row] = &[
         support: Depends(|value| is_one_of(value, &["replicated", "global"])),
         keys: "deploy.mode",
         note: "Swarm's jobs are not simulated",
+    },
+    Row {
+        support: Inconclusive,
+        keys: "pre_start.per_replica",
+        note: "a step runs once for all instances",
     },
     Row {
         support: Inconclusive,

@@ -87,6 +87,12 @@ pub(super) fn is_own_platform(value: &Value) -> bool {
     })
 }
 
+pub(super) fn is_standard_signal(value: &Value) -> bool {
+    const LAST: i64 = 31;
+    let is_real_time = texts(value).any(|name| name.to_uppercase().contains("RTM"));
+    !is_real_time && number(value).is_none_or(|number| number <= LAST)
+}
+
 pub(super) fn is_known_network_mode(value: &Value) -> bool {
     texts(value).all(|mode| {
         ["bridge", "default", "host", "none"].contains(&mode) || mode.starts_with("service:")
