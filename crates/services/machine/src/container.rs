@@ -45,8 +45,8 @@ pub enum Source {
     Directory(PathBuf),
     /// A copy of a file of the host.
     File(PathBuf),
-    /// A file with these contents.
-    Text(String),
+    /// A file with these contents and permissions.
+    Text { text: String, mode: u32 },
     /// A directory that is empty whenever the container starts.
     Temporary,
 }
@@ -185,6 +185,11 @@ impl Root {
 }
 
 impl Source {
+    /// A file that everyone can read, but nobody can change.
+    pub const fn text(text: String) -> Self {
+        Self::Text { text, mode: 0o444 }
+    }
+
     /// Where a copy of the machine's disk has its files, relative to [`VOLUMES`].
     pub fn path_on_disk(&self) -> Option<&Path> {
         match self {
@@ -199,7 +204,7 @@ impl Source {
             Self::Directory(path) | Self::File(path) => Some(path),
             Self::Volume { initial, .. } => initial.host_path(),
             Self::Shared { origin, .. } => origin.as_deref(),
-            Self::Text(_) | Self::Temporary => None,
+            Self::Text { .. } | Self::Temporary => None,
         }
     }
 }

@@ -150,6 +150,10 @@ impl Supervisor {
                 self.kernel.generation += 1;
             }
             What::Install(program) => self.program = Some(program),
+            What::NeighborListens(port) => {
+                let now = self.kernel.clock.now;
+                self.kernel.startup.iter_mut().for_each(|startup| startup.on_listen(port, now));
+            }
             What::Save(directory) => self.kernel.save_disk(&directory)?,
             What::SaveBytecode => {
                 self.kernel.save_bytecode().context("failed to save Python bytecode")?;

@@ -142,6 +142,8 @@ pub enum What {
     /// Other machines have used the shared storage. The next `Run` retries the blocked calls.
     Notify(Vec<Notice>),
     Install(Program),
+    /// A machine that shares its ports listens on this one, which counts towards its readiness.
+    NeighborListens(u16),
     /// Copy the disk into this new directory.
     Save(PathBuf),
     /// Save the machine's unsaved changes to files outside the disk into this new directory.

@@ -170,7 +170,7 @@ impl Container {
     /// The contents of a file that is mounted into it.
     pub(super) fn mounted_text(&self, path: &Path) -> Option<String> {
         match &self.mount_of(path)?.source {
-            Source::Text(text) => Some(text.clone()),
+            Source::Text { text, .. } => Some(text.clone()),
             _ => super::context::read_limited(&self.root().origin(path)?).ok(),
         }
     }

@@ -36,7 +36,10 @@ fn mount(
 ) -> Result<Option<Mount>, String> {
     let source = match definition {
         FileDefinition { content: Some(text), .. } if text.is_empty() => return Ok(None),
-        FileDefinition { content: Some(text), .. } => Source::Text(text.clone()),
+        FileDefinition { content: Some(text), .. } => match reference.mode {
+            Some(mode) => Source::Text { text: text.clone(), mode },
+            None => Source::text(text.clone()),
+        },
         FileDefinition { environment: Some(name), .. } => {
             return Err(format!("the variable {name} is not set in your shell or in .env"));
         }
@@ -53,7 +56,7 @@ fn mount(
 fn host_file(file: &Path) -> Result<Source, String> {
     // A common way to leave a secret empty.
     if file == Path::new("/dev/null") {
-        return Ok(Source::Text(String::new()));
+        return Ok(Source::text(String::new()));
     }
 
     match file.canonicalize() {

@@ -10,7 +10,7 @@ use super::context::Context;
 use super::fields::{Entry, Fields, Parsed, choices};
 use super::login::{self, Login};
 use super::model::{Command, Program, Role, System};
-use super::networks::{Attachment, Standing};
+use super::networks::{Attachment, Namespace, Standing};
 use super::presets::{PRESETS, Preset};
 use super::programs::{add, add_copies, dependencies, fault_kinds, plain};
 use super::template::Own;
@@ -113,6 +113,7 @@ pub(super) fn add_service(
     let needed = Vec::from_iter(needed.map(|(id, _)| id).filter(|id| !program.needs.contains(id)));
     program.needs.extend(needed);
     program.dependents = service.dependents;
+    program.port = program.port.or_else(|| port_of_namespace(system, &service.attachment));
     program.attachment = Some(service.attachment);
     program.keeps_stdin_open = keeps_stdin_open;
     program.lifecycle = Some(lifecycle);
@@ -131,6 +132,13 @@ pub(super) fn add_service(
         }
     }
     Ok(())
+}
+
+/// A service that joins another one's network cannot declare ports, so that one does.
+fn port_of_namespace(system: &System, attachment: &Attachment) -> Option<u16> {
+    let Some(Namespace::Service(owner)) = &attachment.namespace else { return None };
+    let is_owner = |other: &&Program| other.attachment.iter().any(|it| it.service == *owner);
+    system.programs.iter().find(is_owner)?.port
 }
 
 fn is_false(entry: Entry<'_>) -> bool {

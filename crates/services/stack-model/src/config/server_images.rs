@@ -129,7 +129,7 @@ fn allow_login(
             container.variables.retain(|name, _| !name.starts_with(&hash.variable));
         }
         Some(hash) => {
-            let (target, source) = (hash.path.clone().into(), Source::Text(hash.script.clone()));
+            let (target, source) = (hash.path.clone().into(), Source::text(hash.script.clone()));
             container.mounts.push(Mount { target, source, is_read_only: true });
             return Some(hash.user.clone());
         }

@@ -327,12 +327,29 @@ impl<'a> Simulated<'a> {
         for effect in report.effects {
             if let MachineEvent::Listens(port) = effect {
                 self.hosts[host].ports.insert(port);
+                for neighbor in networks::neighbors(self.system, host) {
+                    self.report_shared_port(neighbor);
+                }
             }
             let event = self.event(host, effect);
             self.events.extend(event);
         }
         if has_ended {
             self.crash(host, DiskLoss::KeepAll);
+        }
+    }
+
+    /// A service may declare a port for another one that has joined its network.
+    fn report_shared_port(&mut self, host: HostId) {
+        let program = self.system.program(host);
+        let port = program.default_port();
+        let has_port = |other: &HostId| self.hosts[*other].ports.contains(&port);
+
+        let is_served =
+            program.listens && networks::neighbors(self.system, host).iter().any(has_port);
+        if is_served && self.hosts[host].machine.is_some() {
+            self.ask(host, What::NeighborListens(port));
+            self.hosts[host].wake = Some(self.now);
         }
     }
 
@@ -517,6 +534,7 @@ impl Backend for Simulated<'_> {
         let program = launch.into_program(&containers::roots(self.system, host));
         self.ask(host, What::Install(program));
         self.run(host, Input::Boot { seed, stdin });
+        self.report_shared_port(host);
         Ok(())
     }
 

@@ -239,7 +239,7 @@ impl Roots {
     ) -> Result<()> {
         let is_file = match (&mount.source, &source) {
             (Source::Shared { .. }, Some(shared)) => !shared.metadata()?.is_dir(),
-            (source, _) => matches!(source, Source::File(_) | Source::Text(_)),
+            (source, _) => matches!(source, Source::File(_) | Source::Text { .. }),
         };
         mount.target = prepare_target(&mount.target, is_file)?;
         let target = &mount.target;
@@ -255,7 +255,10 @@ impl Roots {
                 let flags = MoveMountFlags::MOVE_MOUNT_F_EMPTY_PATH;
                 Ok(move_mount(shared, "", CWD, target, flags)?)
             }
-            (Source::Text(text), _) => place_file(target, &mut text.as_bytes(), setup),
+            (Source::Text { text, mode }, _) => {
+                place_file(target, &mut text.as_bytes(), setup)?;
+                Ok(fs::set_permissions(target, PermissionsExt::from_mode(*mode))?)
+            }
             (Source::File(_), Some(mut file)) => {
                 place_file(target, &mut file, setup)?;
                 // Other permissions depend on the user's umask.

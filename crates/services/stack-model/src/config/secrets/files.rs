@@ -78,7 +78,7 @@ impl Declared {
             Place::Container(container) => {
                 let path = container.directory.join(value);
                 match container.mount_of(&path).map(|mount| &mount.source) {
-                    Some(Source::Text(text)) => return self.add_text(text, content),
+                    Some(Source::Text { text, .. }) => return self.add_text(text, content),
                     Some(_) => container.root().origin(&path),
                     None => container.image.find(&path),
                 }
