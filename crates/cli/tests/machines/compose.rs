@@ -3,6 +3,8 @@
 // Declare each file of tests as `#[path = "compose/NAME.rs"] mod NAME;`.
 #[path = "compose/keys.rs"]
 mod keys;
+#[path = "compose/lifecycles.rs"]
+mod lifecycles;
 #[path = "compose/own_container.rs"]
 mod own_container;
 #[path = "compose/settings.rs"]
