@@ -150,6 +150,10 @@ services:
     healthcheck: { test: "wget -qO- shop | grep $$WORD" }
     environment: { WORD: sesame }
     depends_on: [web.1]
+  watcher:
+    image: alpine:3
+    command: sleep 1000
+    depends_on: { worker: { condition: service_healthy } }
 volumes: { pages: }
 secrets: { word: { file: word.txt } }
 "#;
@@ -170,7 +174,7 @@ secrets: { word: { file: word.txt } }
         &here,
         "splitbrain sim system.toml --seed 0",
         3,
-        &["word.txt changed", "worker is not ready", "health check"],
+        &["word.txt changed", "worker is unhealthy", "health check"],
     );
 }
 

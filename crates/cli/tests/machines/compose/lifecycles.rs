@@ -69,7 +69,8 @@ fn a_service_may_rely_on_restarts_and_keeps_its_files() {
 
 #[test]
 fn a_task_that_nothing_waits_for_runs_once_before_the_clients() {
-    let web = "web: { image: box, command: httpd -f -h /site, expose: [80], volumes: ['site:/site'] }";
+    let web =
+        "web: { image: box, command: httpd -f -h /site, expose: [80], volumes: ['site:/site'] }";
     let task = "task: { image: box, command: [sh, -c, 'sleep 3; mkdir /site/once && echo > /site/page'], expose: [80], volumes: ['site:/site'] }";
     project("task", &[web, task], READER).sim("", 0, &[]);
 
@@ -100,7 +101,8 @@ fn an_awaited_task_follows_its_policy_and_may_be_optional() {
     project("optional", &[&optional, task], VISITOR).sim("", 0, &["the optional service"]);
 
     let store = "store: { image: box, command: httpd -f -h /etc, expose: [80] }";
-    let caller = "task: { image: box, command: [sh, -c, 'until wget -qO- store/passwd; do sleep 1; done'] }";
+    let caller =
+        "task: { image: box, command: [sh, -c, 'until wget -qO- store/passwd; do sleep 1; done'] }";
     project("caller", &[web, caller, store], VISITOR).sim("", 0, &[]);
 }
 
@@ -139,7 +141,11 @@ fn service_healthy_allows_for_the_retries_and_the_start_period() {
     project("unchecked", &[web, &unchecked], VISITOR).sim("", 3, &["back has no health check"]);
 
     let lenient = "web: { image: box, command: httpd -f -h /etc, expose: [80], depends_on: { back: { condition: service_healthy, required: false } } }";
-    project("lenient", &[lenient, back], VISITOR).sim("", 0, &["optional service back is unhealthy"]);
+    project("lenient", &[lenient, back], VISITOR).sim(
+        "",
+        0,
+        &["optional service back is unhealthy"],
+    );
 }
 
 #[test]
@@ -176,7 +182,8 @@ fn hooks_run_in_the_container_when_an_operator_starts_or_stops_it() {
 
 #[test]
 fn the_stop_signal_needs_a_handler_or_init() {
-    let web = "web: { image: box, command: httpd -f -h /etc, expose: [80], volumes: ['site:/site'] }";
+    let web =
+        "web: { image: box, command: httpd -f -h /etc, expose: [80], volumes: ['site:/site'] }";
     let worker = "worker: { image: box, command: [sh, -c, 'echo >> /starts; test $$(wc -l < /starts) = 2 && sleep 6 && touch /site/late; sleep 100000'], volumes: ['site:/site'], restart: always }";
 
     // Only the run's first start leaves the file, and only if it outlives its stop signal.

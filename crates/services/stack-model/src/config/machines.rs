@@ -98,8 +98,7 @@ pub(super) fn add_service(
 
     let mut lifecycle = service.lifecycle;
     lifecycle.starts_in_each_run = fields.get("once").is_some_and(is_false);
-    lifecycle.must_listen =
-        program.preset.is_some() || fields.get("port").or(fields.get("publish")).is_some();
+    lifecycle.must_listen = fields.get("port").or(fields.get("publish")).is_some();
     for need in &program.needs {
         lifecycle.await_readiness_of(&system.programs[*need].name);
     }

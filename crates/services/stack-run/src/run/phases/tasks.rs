@@ -7,6 +7,7 @@ use super::services;
 use crate::run::components::supervisor::policy_backoff;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
+use crate::run::startup_errors::startup_error;
 use crate::run::world::World;
 
 /// The tasks that a machine waits for, directly or not, and that have not started yet.
@@ -30,14 +31,21 @@ pub(super) fn run_task(
     timeout: u64,
 ) -> Result<(), Halt> {
     let deadline = run.world.after(timeout);
-    let mut restarts = 0;
 
     loop {
         run.world.boot(host, Some(command));
         wait_for_exit(run, host, deadline)?;
 
+        if run.world.hosts[host].post_start == Some(false) {
+            return Err(startup_error(
+                &run.world,
+                host,
+                "failed to start: a post_start hook failed",
+            ));
+        }
+
         let has_failed = run.world.hosts[host].exit.as_ref().is_some_and(|exit| !exit.is_success);
-        if !has_failed || !lifecycle.restart.restarts(false, restarts) {
+        if !has_failed || !lifecycle.restart.restarts(false, run.world.hosts[host].restarts) {
             return Ok(());
         }
 
@@ -46,7 +54,7 @@ pub(super) fn run_task(
             return Ok(());
         }
         run.advance(delay)?;
-        restarts += 1;
+        run.world.hosts[host].restarts += 1;
     }
 }
 

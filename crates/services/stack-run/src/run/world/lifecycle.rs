@@ -5,7 +5,7 @@
 //! as a [`FirstStart`]. Runs only wait for what happened then.
 
 use splitbrain_machine::container::{Listens, Progress};
-use splitbrain_stack_model::config::{Command, Lifecycle, Program, RestartPolicy, System};
+use splitbrain_stack_model::config::{Command, Lifecycle, Program, RestartPolicy, Role, System};
 use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::time::SECOND;
 
@@ -42,6 +42,7 @@ impl<'a> World<'a> {
     /// Whether others rely on a host's port, so that it cannot be a task.
     pub(crate) fn is_server(&self, host: HostId) -> bool {
         self.lifecycle(host).is_none_or(|lifecycle| lifecycle.must_listen)
+            || self.system.program(host).preset.is_some()
             || self.hosts[host].has_listened
             || self.backend.other_port(host).is_some()
     }
@@ -119,9 +120,11 @@ impl<'a> World<'a> {
         if state.first_start.never_passed && program.ready_run.is_none() {
             readiness.health_check = None;
         }
+
+        let must_listen = lifecycle.must_listen || program.preset.is_some();
         readiness.listens = match readiness.listens {
             _ if state.first_start.never_listened => Listens::Perhaps,
-            Listens::On(port) if !lifecycle.must_listen => Listens::ProbablyOn(port),
+            Listens::On(port) if !must_listen => Listens::ProbablyOn(port),
             listens => listens,
         };
     }
@@ -168,7 +171,7 @@ impl<'a> World<'a> {
     }
 
     fn on_hooks_ended(&mut self, host: HostId, has_failed: bool) {
-        let is_stopping = self.hosts[host].may_exit;
+        let is_stopping = self.hosts[host].may_exit && self.system.role(host) == Role::Machine;
         if is_stopping {
             self.start_grace_period(host);
         } else {

@@ -87,7 +87,7 @@ impl World<'_> {
             Some(command) => launcher.launch(command, boots),
             None => launcher.launch_version(self.hosts[host].version, boots),
         };
-        if setup.is_none() {
+        if setup.is_none() || program.role == Role::Setup {
             self.apply_lifecycle(host, &mut launch);
         }
         launch.is_interactive = std::mem::take(&mut self.hosts[host].is_interactive)
@@ -151,7 +151,8 @@ impl World<'_> {
     pub(crate) fn terminate(&mut self, host: HostId) {
         (self.hosts[host].may_exit, self.hosts[host].is_ready) = (true, false);
 
-        if self.container(host).is_some_and(|container| !container.hooks.pre_stop.is_empty()) {
+        let own_container = self.lifecycle(host).and(self.container(host));
+        if own_container.is_some_and(|container| !container.hooks.pre_stop.is_empty()) {
             self.set_timer(host, PRE_STOP_MAX + self.grace_period(host), ProcessTimer::Kill);
         } else {
             self.start_grace_period(host);
