@@ -79,8 +79,11 @@ struct Running {
 impl OwnContainer {
     /// Returns `None` if the command should run natively, even if only to report what is wrong.
     pub(crate) fn if_needed(file: &Path) -> Result<Option<Self>> {
+        if let Some(host) = Host::find() {
+            return ensure_simulation(&host).map(|()| None);
+        }
+
         let is_forced = match env::var(VARIABLE).unwrap_or_default().to_lowercase().as_str() {
-            _ if Host::find().is_some() => return Ok(None),
             "never" => return Ok(None),
             "always" => true,
             "" | "auto" => false,
@@ -111,7 +114,7 @@ impl OwnContainer {
         let shares = Shares::of(&self.file, &self.outline, job)?;
         let image = OwnImage::get(self.engine).map_err(|why| self.not_started(&why))?;
 
-        let server = Arc::new(Server::new(self.engine, shares));
+        let server = Arc::new(Server::new(self.engine, shares, self.advice()));
         let running = self.start(&image, &server).map_err(|why| self.not_started(&why))?;
 
         let mut exec = Command::new(self.engine.name());
@@ -188,13 +191,17 @@ impl OwnContainer {
         let why = format!("{why:#}");
         let lines = String::from_iter(why.lines().map(|line| format!("\n  {}", shown(line, 400))));
 
-        match &self.obstacle {
-            // On other systems, its only advice is to use a container.
-            Some(obstacle) if cfg!(target_os = "linux") => {
-                anyhow!("{obstacle}\n  splitbrain's container did not start either:{lines}")
+        match self.advice() {
+            Some(advice) => {
+                anyhow!("{advice}\n  splitbrain's container did not start either:{lines}")
             }
-            _ => anyhow!("failed to start splitbrain's container:{lines}"),
+            None => anyhow!("failed to start splitbrain's container:{lines}"),
         }
+    }
+
+    /// On other systems than Linux, the only advice is to use a container.
+    fn advice(&self) -> Option<String> {
+        self.obstacle.as_ref().filter(|_| cfg!(target_os = "linux")).map(ToString::to_string)
     }
 }
 
@@ -202,6 +209,16 @@ impl Drop for Running {
     fn drop(&mut self) {
         self.link.close();
         _ = self.client.wait();
+    }
+}
+
+/// A container shares the host's kernel, and so some of its restrictions.
+fn ensure_simulation(host: &Host) -> Result<()> {
+    let Err(obstacle) = Machine::try_one() else { return Ok(()) };
+
+    match host.ask::<Option<String>>(&Request::Advice)? {
+        Some(advice) => bail!("{advice}\n  splitbrain's container cannot simulate either"),
+        None => bail!("in splitbrain's container, {obstacle}"),
     }
 }
 

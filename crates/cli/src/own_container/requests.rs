@@ -21,6 +21,7 @@ type Backlog = Arc<Mutex<Receiver<TcpStream>>>;
 pub(super) struct Server {
     engine: Engine,
     pub(super) shares: Shares,
+    advice: Option<String>,
     ports: Mutex<BTreeMap<u16, Backlog>>,
     /// The request for the next signal.
     awaits_signal: Mutex<Option<UnixStream>>,
@@ -29,9 +30,9 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) fn new(engine: Engine, shares: Shares) -> Self {
+    pub(super) fn new(engine: Engine, shares: Shares, advice: Option<String>) -> Self {
         let (ports, awaits_signal, status) = Default::default();
-        Self { engine, shares, ports, awaits_signal, status }
+        Self { engine, shares, advice, ports, awaits_signal, status }
     }
 
     pub(super) fn serve(self: &Arc<Self>, connection: UnixStream) {
@@ -48,6 +49,7 @@ impl Server {
     fn handle(&self, mut connection: UnixStream) -> Result<()> {
         match read_message(&connection)? {
             Request::Fingerprint => respond(&connection, Ok(splitbrain_sources::fingerprint())),
+            Request::Advice => respond(&connection, Ok(&self.advice)),
             Request::Compose { files } => respond(&connection, self.compose(&files)),
             Request::Pull { name } => respond(&connection, self.engine.pull(&name)),
             Request::Build { build, tag, secrets } => {

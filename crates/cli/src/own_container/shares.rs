@@ -10,7 +10,7 @@ use std::{env, fs};
 use anyhow::{Result, ensure};
 use serde_json::Value;
 use splitbrain_images::resolve_compose;
-use splitbrain_stack_model::config::{Outline, read_limited};
+use splitbrain_stack_model::config::{Outline, machine_name, read_limited};
 
 use super::job::Job;
 
@@ -72,6 +72,8 @@ pub(super) struct Shares {
     mounts: BTreeMap<PathBuf, Share>,
     /// The names of the variables to pass on.
     pub(super) variables: BTreeSet<String>,
+    /// The machines whose services need nothing.
+    left_out: Vec<String>,
 }
 
 struct Share {
@@ -90,7 +92,7 @@ impl Shares {
         let (here, mut project) = (env::current_dir()?, fs::canonicalize(file)?);
         project.pop();
 
-        let mut shares = Self::default();
+        let mut shares = Self { left_out: outline.left_out.clone(), ..Self::default() };
         let written = [&here, &project, &here.join(".splitbrain")];
         for path in written.into_iter().chain(&job.output) {
             shares.add(&here.join(path), Access::Write)?;
@@ -120,7 +122,7 @@ impl Shares {
 
     /// Fails if a resolved Compose file names a path that the container cannot see.
     pub(super) fn ensure_complete(&self, json: &str) -> Result<()> {
-        for path in compose_paths(json) {
+        for path in compose_paths(json, &self.left_out) {
             ensure!(
                 source_of(&path).is_none() || self.has(&normalized(&path)),
                 "splitbrain's container started without {}; run the command again",
@@ -143,8 +145,8 @@ impl Shares {
         // The command will run into the same error, and report it without any secrets.
         let Ok(Some(json)) = resolve_compose(files) else { return Ok(()) };
 
-        self.variables.extend(strings_under(&json, &["environment"]));
-        compose_paths(&json).try_for_each(|path| self.add(&path, Access::Read))
+        self.variables.extend(strings_under(serde_json::from_str(&json)?, &["environment"]));
+        compose_paths(&json, &self.left_out).try_for_each(|path| self.add(&path, Access::Read))
     }
 
     fn add(&mut self, path: &Path, access: Access) -> Result<()> {
@@ -223,17 +225,22 @@ fn engine_sockets() -> impl Iterator<Item = PathBuf> {
     all.filter_map(|socket| socket.canonicalize().ok())
 }
 
-fn compose_paths(json: &str) -> impl Iterator<Item = PathBuf> + use<> {
-    let values = strings_under(json, &PATH_KEYS).into_iter();
+fn compose_paths(json: &str, left_out: &[String]) -> impl Iterator<Item = PathBuf> + use<> {
+    let mut project: Value = serde_json::from_str(json).unwrap_or_default();
+    if let Some(Value::Object(services)) = project.get_mut("services") {
+        services.retain(|name, _| !left_out.contains(&machine_name(name)));
+    }
+
+    let values = strings_under(project, &PATH_KEYS).into_iter();
     values.map(|value| PathBuf::from(value.replace("$$", "$"))).filter(|path| path.is_absolute())
 }
 
 /// The strings that have one of these keys, other than those whose keys the user chooses.
-fn strings_under(json: &str, keys: &[&str]) -> Vec<String> {
+fn strings_under(document: Value, keys: &[&str]) -> Vec<String> {
     const FREE_FORM: [&str; 4] = ["args", "environment", "labels", "options"];
 
     let mut found = Vec::new();
-    let mut waiting = Vec::from_iter(serde_json::from_str::<Value>(json));
+    let mut waiting = vec![document];
     while let Some(value) = waiting.pop() {
         match value {
             Value::Array(items) => waiting.extend(items),
@@ -314,10 +321,11 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_that_looks_like_a_path_is_not_one() {
-        let json = r#"{ "services": { "web": { "environment": { "file": "/etc" },
+    fn only_the_sources_of_the_services_in_the_test_count() {
+        let json = r#"{ "services": { "agent": { "volumes": [{ "source": "/etc" }] },
+            "web": { "environment": { "file": "/etc" },
             "volumes": [{ "source": "/srv", "target": "/usr" }, { "source": "named" }] } } }"#;
 
-        assert_eq!(Vec::from_iter(compose_paths(json)), [Path::new("/srv")]);
+        assert_eq!(Vec::from_iter(compose_paths(json, &["agent".into()])), [Path::new("/srv")]);
     }
 }

@@ -30,6 +30,8 @@ const DISCONNECTED: &str = "the connection between splitbrain and its container 
 pub enum Request {
     /// The fingerprint of the host's program.
     Fingerprint,
+    /// How the user can make the host simulate natively, if there is a way.
+    Advice,
     /// The result of [`resolve_compose`](crate::resolve_compose).
     Compose { files: Vec<PathBuf> },
     /// The engine's ID for the image.

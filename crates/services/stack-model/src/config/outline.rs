@@ -14,6 +14,8 @@ const PATH_KEYS: [&str; 9] =
 pub struct Outline {
     pub uses_images: bool,
     pub compose_files: Vec<String>,
+    /// The machines that are set to `false`.
+    pub left_out: Vec<String>,
     /// The values that may name a file, relative to the file's directory.
     pub paths: Vec<PathBuf>,
 }
@@ -39,6 +41,11 @@ impl Outline {
             DeValue::Table(table) => self.add_table(table, keys),
             DeValue::Array(items) => items.iter().for_each(|item| self.add(item.get_ref(), keys)),
             DeValue::String(text) => self.add_string(text, keys),
+            DeValue::Boolean(false) => {
+                if let ["machines", name] = keys {
+                    self.left_out.push((*name).into());
+                }
+            }
             _ => {}
         }
     }
