@@ -9,6 +9,8 @@ mod lifecycles;
 mod own_container;
 #[path = "compose/settings.rs"]
 mod settings;
+#[path = "compose/storage.rs"]
+mod storage;
 
 use std::path::PathBuf;
 use std::process::Command;
