@@ -64,7 +64,7 @@ pub fn unpack_archive(file: &Path, root: &Path, bytes_max: u64) -> Result<()> {
 }
 
 impl<'a> Unpacker<'a> {
-    pub(crate) const fn new(root: &'a Path, bytes_max: u64) -> Self {
+    pub(crate) fn new(root: &'a Path, bytes_max: u64) -> Self {
         let (written, left_out) = (BTreeSet::new(), BTreeSet::new());
         Self { root, bytes_max, bytes: 0, files: 0, written, left_out }
     }
