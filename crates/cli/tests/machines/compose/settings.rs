@@ -52,7 +52,7 @@ for name in blue far 10.0.0.1; do not wget -qO- $name; done
 is "$(for n in $(seq 20); do wget -qO- both; done | sort -u | xargs)" "green red"
 "#;
     let system =
-        "checks.all = { in = 'probe', run = 'wget -qO- blue && wget -qO- store | grep green' }";
+        "clients.guest = { in = 'probe', run = 'wget -qO- blue && wget -qO- store | grep green' }";
 
     let project = probed("networks", compose, &["blue", "green", "red"], system, script);
     let text = project.sim("", 0, &["no service has that name on a network of this one"]);

@@ -7,9 +7,9 @@ use serde_json::Value;
 use self::Support::{Depends, Inconclusive, NoEffect, Simulated};
 use super::values::{
     are_bind_options, are_plain_capabilities, are_plain_network_options,
-    are_plain_security_options, are_plain_sysctls, is_ample_limit, is_ample_shared_memory,
-    is_empty, is_known_network_mode, is_one_of, is_own_platform, is_standard_signal, is_true,
-    is_unlimited,
+    are_plain_security_options, are_plain_sysctls, are_plain_tmpfs_mounts, are_services,
+    is_ample_limit, is_ample_shared_memory, is_empty, is_known_network_mode, is_one_of,
+    is_own_platform, is_standard_signal, is_true, is_unlimited,
 };
 
 pub(super) struct Row {
@@ -74,7 +74,7 @@ pub(super) const SERVICE: &[Row] = &[
     },
     Row {
         support: Simulated,
-        keys: "volumes.{source,target,read_only} volumes.bind.create_host_path volumes.volume.{nocopy,subpath} volumes_from tmpfs read_only",
+        keys: "volumes.{source,target,read_only} volumes.bind.create_host_path volumes.volume.{nocopy,subpath} read_only",
         note: "a socket or device makes the test inconclusive, because it is never mounted",
     },
     Row {
@@ -99,7 +99,7 @@ pub(super) const SERVICE: &[Row] = &[
     },
     Row {
         support: Simulated,
-        keys: "ulimits.nofile.{soft,hard}",
+        keys: "ulimits.nofile ulimits.nofile.{soft,hard}",
         note: "the limit is at most 16,384",
     },
     Row {
@@ -156,6 +156,16 @@ pub(super) const SERVICE: &[Row] = &[
         support: Depends(is_standard_signal),
         keys: "stop_signal",
         note: "SIGTERM takes the place of a real-time signal",
+    },
+    Row {
+        support: Depends(are_services),
+        keys: "volumes_from",
+        note: "only the volumes of services are simulated, not those of other containers",
+    },
+    Row {
+        support: Depends(are_plain_tmpfs_mounts),
+        keys: "tmpfs",
+        note: "the mounts are simulated, but options such as size and ro are not",
     },
     Row {
         support: Depends(is_known_network_mode),
@@ -250,7 +260,7 @@ pub(super) const SERVICE: &[Row] = &[
     Row {
         support: Inconclusive,
         keys: "build.extra_hosts volumes.image",
-        note: "splitbrain does not pass this setting on",
+        note: "splitbrain does not implement this setting",
     },
 ];
 
@@ -308,7 +318,7 @@ pub(super) const TOP_LEVEL: &[Row] = &[
     Row {
         support: Depends(are_bind_options),
         keys: "volumes.*.driver_opts",
-        note: "only the options for a bind mount are simulated",
+        note: "only a bind mount is simulated, without options such as ro",
     },
     Row {
         support: Inconclusive,

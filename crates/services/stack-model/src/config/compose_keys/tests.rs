@@ -70,6 +70,8 @@ fn a_key_is_reported_if_it_is_unknown_or_its_value_matters() {
         (json!({ "ulimits": { "nproc": { "soft": 5, "hard": 5_000 } } }), "web.ulimits.nproc"),
         (json!({ "platform": "linux/s390x" }), "web.platform"),
         (json!({ "network_mode": "container:vpn" }), "web.network_mode"),
+        (json!({ "tmpfs": ["/a:mode=1777", "/b:size=1m"] }), "web.tmpfs"),
+        (json!({ "volumes_from": ["container:other"] }), "web.volumes_from"),
         (json!({ "pid": "host" }), "web.pid"),
     ] {
         let note = note_for(&json!({ "services": { "web": service } }));
@@ -88,7 +90,7 @@ fn ordinary_hardening_and_tuning_is_not_reported() {
         "cap_add": ["CAP_SETUID", "IPC_LOCK"],
         "security_opt": ["no-new-privileges:true"],
         "sysctls": { "net.core.somaxconn": "1024" },
-        "ulimits": { "memlock": -1, "nofile": { "soft": 100, "hard": 200 } },
+        "ulimits": { "memlock": -1, "core": 0, "nofile": { "soft": 100, "hard": 200 } },
         "shm_size": "134217728",
         "deploy": { "resources": { "limits": { "cpus": 0.5 } }, "placement": {} },
         "networks": { "default": null },

@@ -21,6 +21,9 @@ const DEFAULT_CAPABILITIES: [&str; 14] = [
     "SYS_CHROOT",
 ];
 const SPEED_CAPABILITIES: [&str; 3] = ["IPC_LOCK", "SYS_NICE", "SYS_RESOURCE"];
+/// These are the defaults, or only concern permissions.
+const PLAIN_MOUNT_FLAGS: [&str; 11] =
+    ["bind", "rbind", "rw", "defaults", "exec", "noexec", "nodev", "nosuid", "mode", "uid", "gid"];
 /// Docker's default size of `/dev/shm`.
 const SHARED_MEMORY_BYTES: i64 = 64 << 20;
 /// No simulated machine gets near this many threads or waiting connections.
@@ -105,12 +108,28 @@ pub(super) fn are_plain_network_options(value: &Value) -> bool {
 }
 
 pub(super) fn are_bind_options(value: &Value) -> bool {
-    let mut flags = texts(&value["o"]).flat_map(|flags| flags.split(','));
-    flags.any(|flag| ["bind", "rbind"].contains(&flag))
+    let flags = value["o"].as_str().unwrap_or_default();
+    let is_bind = flags.split(',').any(|flag| ["bind", "rbind"].contains(&flag));
+    is_bind && are_plain_mount_flags(flags)
+}
+
+/// Each is a path, which a colon and its options may follow.
+pub(super) fn are_plain_tmpfs_mounts(value: &Value) -> bool {
+    let mut options = texts(value).filter_map(|mount| mount.split_once(':'));
+    options.all(|(_, flags)| are_plain_mount_flags(flags))
+}
+
+pub(super) fn are_services(value: &Value) -> bool {
+    !texts(value).any(|reference| reference.starts_with("container:"))
 }
 
 pub(super) fn is_one_of(value: &Value, choices: &[&str]) -> bool {
     texts(value).all(|text| choices.contains(&text))
+}
+
+fn are_plain_mount_flags(flags: &str) -> bool {
+    let mut names = flags.split(',').filter_map(|flag| flag.split('=').next());
+    names.all(|name| name.is_empty() || PLAIN_MOUNT_FLAGS.contains(&name))
 }
 
 /// The strings in a list, or a single string.
