@@ -75,7 +75,7 @@ fn wait_for_exits(
     run: &mut Run<'_>,
     is_awaited: impl Fn(&World<'_>, HostId) -> bool,
 ) -> Result<(), Halt> {
-    let is_busy = |world: &World<'_>, host| {
+    let is_busy = |world: &World<'_>, host: HostId| {
         let state = &world.hosts[host];
         (state.is_running || state.down == Some(Down::Restarting)) && is_awaited(world, host)
     };
