@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Stands in for Docker's client, with namespaces instead of a daemon.
 
-Every image is `box.tar`, except that a container has this computer's /usr and /etc. Apart from
+Every build results in `box.tar`, but a container has this computer's /usr and /etc. Apart from
 those, it only sees its mounts, and has no network. Everything is kept next to this file, including
 a log of the commands, and a file in `running` for each container.
 """
@@ -98,14 +98,14 @@ command, *words = sys.argv[1:]
 with open(HOME / "log", "a") as log:
     print(*sys.argv[1:], file=log)
 
-if command in ["version", "info", "image"]:
-    print("sha256:0123")
+if command in ["version", "info"]:
+    print("stand-in")
 elif command == "build":
     Path(words[words.index("--iidfile") + 1]).write_text("sha256:0123")
 elif command == "save":
     output = words[1] if words[0] == "--output" else "/dev/stdout"
     Path(output).write_bytes((HOME / "box.tar").read_bytes())
-elif command == "compose":
+elif command in ["compose", "image"]:
     sys.exit(1)
 else:
     {"run": run, "start": start, "exec": execute}[command](words)
