@@ -48,6 +48,7 @@ impl Obligations {
             source: _,
             versions: _,
             gaps: _,
+            stores: _,
             checksum: _,
         } = system;
         let mut all = Self::default();
