@@ -189,3 +189,32 @@ not timeout 1 cat
 
     probed("confined", compose, &[], "", script).sim("", 0, &["passed"]);
 }
+
+#[test]
+fn a_server_is_recognized_behind_a_shell_and_keeps_its_password_hash() {
+    let compose = r#"
+services:
+  cache:
+    image: redis
+    command: [sh, -c, '/bin/start.sh --requirepass "$$(cat $$FILE)"']
+    environment: { FILE: /run/secrets/word, PORT: 6379 }
+    secrets: [word]
+  db: { image: mariadb, environment: { MARIADB_ROOT_PASSWORD_HASH: "*AB", PORT: 3306 } }
+  probe: { <<: *probe }
+secrets: { word: { file: word.txt } }
+"#;
+    let system = "machines.cache.image = 'redis.tar'
+machines.db.image = 'mariadb.tar'
+machines.probe.env.LOGINS = '{cache.password} {db.user}'";
+    // Like MariaDB's entrypoint, this rejects a hash next to another setting for the password.
+    let entrypoint = r##"{ "bin/start.sh": "#!/bin/sh\n[ -z $MYSQL_ALLOW_EMPTY_PASSWORD ] && exec httpd -f -p $PORT" }"##;
+
+    let project = probed("servers", compose, &[], system, r#"is "$LOGINS" "sesame splitbrain""#);
+    project.write("word.txt", "sesame\n");
+    for (archive, server) in [("redis.tar", "redis-server"), ("mariadb.tar", "mariadbd")] {
+        let config = format!(r#"{{ "Entrypoint": ["start.sh"], "Cmd": ["{server}"] }}"#);
+        project.image(archive, &config, entrypoint);
+    }
+
+    project.sim("", 0, &["passed"]);
+}
