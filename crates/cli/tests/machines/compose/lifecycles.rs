@@ -13,6 +13,14 @@ fn project(name: &str, services: &[&str], system: &str) -> Project {
     Project::new(&format!("lifecycles-{name}"), &compose, &Vec::from_iter(names), system)
 }
 
+impl Project {
+    #[track_caller]
+    fn inject(&self, fault: &str, status: i32, expected: &[&str]) {
+        let words = format!("sim system.toml --threads 1 --seeds 1..2 --shrink 0 --inject {fault}");
+        self.run(&words, status, expected);
+    }
+}
+
 /// A system whose check runs in `/site`.
 fn with_check(check: &str) -> String {
     format!("{VISITOR}\nchecks.site = {{ in = 'web', run = 'cd /site; grep . *; {check}' }}")
@@ -30,32 +38,32 @@ fn fragile(name: &str, status: u8, policy: &str) -> Project {
 
 #[test]
 fn a_service_only_comes_back_if_its_policy_says_so() {
-    let outage = "--shrink 0 --inject at=1 for=3 crash store";
+    let outage = "at=1 for=3 crash store";
 
     let advice = ["web stays down", "Docker's default", "`restart: unless-stopped`"];
-    fragile("default", 1, "").sim(outage, 1, &advice);
-    fragile("always", 0, "restart: always").sim(outage, 0, &[]);
-    fragile("on-failure", 1, "restart: on-failure").sim(outage, 0, &[]);
-    fragile("success", 0, "restart: on-failure").sim(outage, 1, &["web stays down"]);
-    fragile("limit", 1, "restart: 'on-failure:2'").sim(outage, 1, &["used up", "on-failure:2"]);
+    fragile("default", 1, "").inject(outage, 1, &advice);
+    fragile("always", 0, "restart: always").inject(outage, 0, &[]);
+    fragile("on-failure", 1, "restart: on-failure").inject(outage, 0, &[]);
+    fragile("success", 0, "restart: on-failure").inject(outage, 1, &["web stays down"]);
+    fragile("limit", 1, "restart: 'on-failure:2'").inject(outage, 1, &["used up", "on-failure:2"]);
 
     let both = "restart: always, deploy: { restart_policy: { condition: none } }";
-    fragile("deploy", 1, both).sim(outage, 1, &["deploy.restart_policy.condition: any"]);
+    fragile("deploy", 1, both).inject(outage, 1, &["deploy.restart_policy.condition: any"]);
     fragile("invalid", 1, "restart: often").sim("", 3, &["restart policy of web is \"often\""]);
 }
 
 #[test]
 fn an_operator_starts_a_service_after_a_fault_and_restarts_its_dependents() {
-    fragile("crash", 1, "").sim("--inject at=1 for=1 crash web", 0, &[]);
-    fragile("group", 1, "").sim("--inject at=1 for=1 crash web,store", 0, &[]);
+    fragile("crash", 1, "").inject("at=1 for=1 crash web", 0, &[]);
+    fragile("group", 1, "").inject("at=1 for=1 crash web,store", 0, &[]);
 
     let store = "store: { image: box, command: httpd -f -h /etc, expose: [80], init: true }";
     let web = "web: { image: box, command: [sh, -c, 'echo >> /site/starts; exec httpd -f -h /etc'], expose: [80], init: true, volumes: ['site:/site'], depends_on: { store: { condition: service_started, restart: true } } }";
 
     // The setup and the run account for two starts.
     let restarted = project("dependent", &[store, web], &with_check("test $(wc -l < starts) = 3"));
-    restarted.sim("--inject at=1 restart store", 0, &[]);
-    restarted.sim("--shrink 0 --inject at=1 for=1 crash store", 1, &["CHECK-FAILED"]);
+    restarted.inject("at=1 restart store", 0, &[]);
+    restarted.inject("at=1 for=1 crash store", 1, &["CHECK-FAILED"]);
 }
 
 #[test]
@@ -109,7 +117,7 @@ fn an_awaited_task_follows_its_policy_and_may_be_optional() {
 #[test]
 fn a_port_or_health_check_that_nothing_waits_for_blocks_nothing() {
     let worker = "worker: { image: box, command: sleep 100000, expose: [80], healthcheck: { test: 'false' } }";
-    project("inherited", &[WEB, worker], VISITOR).sim("--inject at=1 for=1 crash worker", 0, &[]);
+    project("inherited", &[WEB, worker], VISITOR).inject("at=1 for=1 crash worker", 0, &[]);
 
     let web = WEB.replace("image:", "healthcheck: { test: 'false' }, image:");
     project("unhealthy", &[&web], VISITOR).sim("", 0, &["health check of web never passed"]);
@@ -151,7 +159,7 @@ fn service_healthy_allows_for_the_retries_and_the_start_period() {
 #[test]
 fn pre_start_steps_run_once_and_in_order_with_the_services_volumes() {
     let web = "web: { image: box, command: httpd -f -h /site, expose: [80], volumes: ['site:/site'], environment: { A: page }, pre_start: [{ command: [mkdir, /site/once] }, { command: [sh, -c, 'echo > ../$$A$$B'], working_dir: /site/once, environment: { B: '' } }] }";
-    project("pre-start", &[web], READER).sim("--inject at=1 for=1 crash web", 0, &[]);
+    project("pre-start", &[web], READER).inject("at=1 for=1 crash web", 0, &[]);
 
     let anonymous = web.replace("site:/site", "/site");
     project("anonymous", &[&anonymous], READER).sim("", 0, &[]);
@@ -166,14 +174,18 @@ fn a_deploy_repeats_the_pre_start_steps() {
     let deploy = "deploy.v2.rollout.web.env.VERSION = '2'
         checks.step = { in = 'web', run = 'test -e /site/step2', after = 'v2' }";
     let system = format!("{VISITOR}\n{deploy}");
-    project("deploy-steps", &[web], &system).run("sim system.toml --runs 1 --calm", 0, &["v2"]);
+    project("deploy-steps", &[web], &system).run(
+        "sim system.toml --threads 1 --runs 1 --faults deploy",
+        0,
+        &["v2"],
+    );
 }
 
 #[test]
 fn hooks_run_in_the_container_when_an_operator_starts_or_stops_it() {
     let web = "web: { image: box, command: httpd -f -h /etc, expose: [80], init: true, volumes: ['site:/site'], post_start: [{ command: [sh, -c, 'echo $$(id -u)$$A >> log'], user: '7', working_dir: /site, environment: { A: a } }], pre_stop: [{ command: [sh, -c, 'sleep 2; wget -qO /dev/null localhost/passwd && echo b >> /site/log'] }], stop_grace_period: 1s }";
     let system = with_check("test \"$(xargs < log)\" = \"7a b 7a b 7a\"");
-    project("hooks", &[web], &system).sim("--inject at=1 restart web", 0, &[]);
+    project("hooks", &[web], &system).inject("at=1 restart web", 0, &[]);
 
     let failing = WEB.replace("image:", "post_start: [{ command: ls /nothing }], image:");
     let report = ["a post_start hook failed", "/nothing: No such file"];
@@ -187,14 +199,14 @@ fn the_stop_signal_needs_a_handler_or_init() {
     let worker = "worker: { image: box, command: [sh, -c, 'echo >> /starts; test $$(wc -l < /starts) = 2 && sleep 6 && touch /site/late; sleep 100000'], volumes: ['site:/site'], restart: always }";
 
     // Only the run's first start leaves the file, and only if it outlives its stop signal.
-    let (system, restart) = (with_check("test -e late"), "--shrink 0 --inject at=1 restart worker");
-    project("ignored", &[web, worker], &system).sim(restart, 0, &[]);
+    let (system, restart) = (with_check("test -e late"), "at=1 restart worker");
+    project("ignored", &[web, worker], &system).inject(restart, 0, &[]);
 
     let with_init = worker.replace("image:", "init: true, image:");
-    project("init", &[web, &with_init], &system).sim(restart, 1, &["CHECK-FAILED"]);
+    project("init", &[web, &with_init], &system).inject(restart, 1, &["CHECK-FAILED"]);
 
     let hasty = worker.replace("image:", "stop_grace_period: 1s, image:");
-    project("hasty", &[web, &hasty], &system).sim(restart, 1, &["CHECK-FAILED"]);
+    project("hasty", &[web, &hasty], &system).inject(restart, 1, &["CHECK-FAILED"]);
 
     let trapping = "worker: { image: box, command: [sh, -c, 'trap \"touch /site/late; exit\" USR1; sleep 100000 & wait'], volumes: ['site:/site'], stop_signal: '10' }";
     project("trapping", &[web, trapping], &system).sim("", 0, &[]);

@@ -146,10 +146,11 @@ impl Startup {
         self.pause = (2 * self.pause).min(check.interval).clamp(PAUSE_MIN, PAUSE_MAX);
     }
 
-    /// There is no way around a port that it must listen on.
+    /// There is no way around a port that it must listen on, or a result that others wait for.
     fn give_up_time(&self) -> Option<u64> {
         let lacks_port = matches!(self.readiness.listens, Listens::On(_)) && !self.has_listened;
-        self.readiness.timeout.filter(|_| !lacks_port).map(|timeout| self.started + timeout)
+        let may_give_up = !lacks_port && self.next_counted.is_none();
+        self.readiness.timeout.filter(|_| may_give_up).map(|timeout| self.started + timeout)
     }
 }
 

@@ -17,7 +17,7 @@ use super::client::Client;
 use super::mail_stub::MailServer;
 use super::stub::StubServer;
 use super::tls::{Session, is_handshake};
-use crate::backend::{Backend, Event, HookEvent, Launch, Packet, Signal};
+use crate::backend::{Backend, Event, FirstStart, HookEvent, Launch, Packet, Signal};
 
 /// A built-in program reopens the sender's window whenever it has received this many bytes.
 const WINDOW_STEP: usize = 32 << 10;
@@ -312,6 +312,10 @@ impl Backend for BuiltinHosts<'_> {
 
     fn age(&self) -> u64 {
         self.inner.age()
+    }
+
+    fn first_start(&self, host: HostId) -> FirstStart {
+        self.inner.first_start(host)
     }
 
     fn address(&self, caller: Option<HostId>, target: Target) -> SocketAddrV4 {

@@ -53,8 +53,8 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
         lines.extend((!calls.is_empty()).then(|| "Its last calls:".into()));
         lines.extend(calls.iter().map(|line| format!("  {line}")));
     }
-    let is_machine = world.system.role(host) == Role::Machine;
-    let advice = world.policy_advice(host).filter(|_| is_machine);
+    let was_restarted = world.system.role(host) == Role::Machine && world.hosts[host].restarts > 0;
+    let advice = world.policy_advice(host).filter(|_| was_restarted);
     lines.extend(advice.map(|advice| format!("note: {advice}")));
     lines.extend(cause::denied(world.system, &world.record, host).map(|it| format!("note: {it}")));
     let differences = &world.system.differences;
@@ -129,7 +129,7 @@ fn container_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
         Some("a container's program is never PID 1 here. Set `run` to the server's own command.")
     } else if world.hosts[host].exit.is_some() && world.lacks_dependency(host) {
         Some(
-            "a service that it depends on was not ready yet. To wait for that one, give it a health check and use `condition: service_healthy`.",
+            "a service that it depends on was not ready yet. To wait for that one, give it a health check and use `condition: service_healthy`. To retry instead, set `restart: on-failure`.",
         )
     } else if world.hosts[host].exit.as_ref().is_some_and(|exit| exit.is_success) {
         Some(

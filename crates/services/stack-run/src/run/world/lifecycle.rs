@@ -115,7 +115,7 @@ impl<'a> World<'a> {
         readiness.reports_health = lifecycle.is_health_awaited && !self.record.has_begun;
 
         if self.is_setup && program.ready_run.is_none() {
-            readiness.timeout = Some(startup_timeout_of(self.system, program));
+            readiness.timeout = Some(startup_timeout(self.system));
         }
         if state.first_start.never_passed && program.ready_run.is_none() {
             readiness.health_check = None;
