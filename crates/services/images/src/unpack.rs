@@ -27,6 +27,8 @@ pub const BYTES_MAX: u64 = 16 << 30;
 const FILES_MAX: u64 = 2_000_000;
 /// The limit for an entry's headers, which are read into memory.
 const HEADER_BYTES_MAX: u64 = 1 << 20;
+/// GNU tar pads an archive to a multiple of this many blocks.
+const RECORD_BLOCKS: u32 = 20;
 const BUFFER_BYTES: usize = 256 << 10;
 // See "Whiteouts" in the OCI's image layer specification.
 const WHITEOUT: &[u8] = b".wh.";
@@ -53,6 +55,7 @@ struct Meter<'a, R> {
     position: u64,
 }
 
+#[derive(Clone)]
 enum Hasher {
     Sha256(Sha256),
     Sha512(Sha512),
@@ -73,15 +76,15 @@ impl<'a> Unpacker<'a> {
         fs::set_permissions(self.root, Permissions::from_mode(0o755))?;
         for layer in archive.layers() {
             let (reader, expected) = layer?;
-            let digest = self.apply_layer(reader, Hasher::like(expected))?;
-            ensure!(digest == expected, "one of its layers is damaged");
+            let hasher = self.apply_layer(reader, Hasher::like(expected))?;
+            ensure!(hasher.matches(expected), "one of its layers is damaged");
             remove(&self.root.join(AUFS_LINKS))?;
         }
         Ok(())
     }
 
-    /// Returns the layer's digest.
-    fn apply_layer(&mut self, reader: impl Read, hasher: Hasher) -> Result<String> {
+    /// Returns the hasher, which has seen the whole layer.
+    fn apply_layer(&mut self, reader: impl Read, hasher: Hasher) -> Result<Hasher> {
         self.written.clear();
         let allowance = Cell::new(HEADER_BYTES_MAX);
         let inner = BufReader::with_capacity(BUFFER_BYTES, reader);
@@ -115,7 +118,7 @@ impl<'a> Unpacker<'a> {
         allowance.set(u64::MAX);
         let rest = self.bytes_max - self.bytes + 1;
         self.count_bytes(io::copy(&mut (&mut meter).take(rest), &mut io::sink())?)?;
-        Ok(meter.hasher.finish())
+        Ok(meter.hasher)
     }
 
     fn count_bytes(&mut self, count: u64) -> Result<()> {
@@ -282,6 +285,15 @@ impl Hasher {
             Self::Sha256(hasher) => hasher.update(bytes),
             Self::Sha512(hasher) => hasher.update(bytes),
         }
+    }
+
+    /// When Podman 4.3 writes `zstd:chunked`, it drops a layer's padding but keeps its digest.
+    fn matches(mut self, digest: &str) -> bool {
+        (0..RECORD_BLOCKS).any(|_| {
+            let is_match = self.clone().finish() == digest;
+            self.update(&[0; 512]);
+            is_match
+        })
     }
 
     fn finish(self) -> String {

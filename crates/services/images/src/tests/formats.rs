@@ -212,3 +212,14 @@ fn a_layer_may_have_any_amount_of_padding() {
         assert_eq!(contents(&archive(&[Vec::new(), layer]), ["file"]), ["ab"]);
     }
 }
+
+#[test]
+fn a_layer_may_have_lost_the_padding_that_its_digest_includes() {
+    let stored = layer(&[(Regular, "file", "text")]);
+    let mut padded = stored.clone();
+    padded.resize(10_240, 0);
+
+    let mut layout = Layout::default();
+    let image = layout.image("linux", &padded, &stored);
+    assert_eq!(contents(&layout.archive(&[image]), ["file"]), ["text"]);
+}
