@@ -182,7 +182,7 @@ not touch /tmp/file
 touch /scratch/file /dev/shm/file
 chown 0:77 /scratch/file
 not chown 5 /scratch/file
-not start-stop-daemon -S -c 5:5 -x /bin/true -n none
+not httpd -p 9000 -u 5:5
 is "$(id -G) $(ulimit -Sn) $(ulimit -Hn) $PWD" "0 77 100 200 /new"
 not timeout 1 cat
 "#;
@@ -207,7 +207,9 @@ secrets: { word: { file: word.txt } }
 machines.db.image = 'mariadb.tar'
 machines.probe.env.LOGINS = '{cache.password} {db.user}'";
     // Like MariaDB's entrypoint, this rejects a hash next to another setting for the password.
-    let entrypoint = r##"{ "bin/start.sh": "#!/bin/sh\n[ -z $MYSQL_ALLOW_EMPTY_PASSWORD ] && exec httpd -f -p $PORT" }"##;
+    let entrypoint = r##"{
+        "bin/start.sh": "#!/bin/sh\n[ -z $MYSQL_ALLOW_EMPTY_PASSWORD ] && exec httpd -f -p $PORT"
+    }"##;
 
     let project = probed("servers", compose, &[], system, r#"is "$LOGINS" "sesame splitbrain""#);
     project.write("word.txt", "sesame\n");
