@@ -23,7 +23,7 @@ impl Project {
 
 /// A system whose check runs in `/site`.
 fn with_check(check: &str) -> String {
-    format!("{VISITOR}\nchecks.site = {{ in = 'web', run = 'cd /site; grep . *; {check}' }}")
+    format!("{VISITOR}\nchecks.site = {{ in = 'web', run = 'cd /site; cat * | xargs; {check}' }}")
 }
 
 /// Its web service exits with this status whenever its store is down.
@@ -58,12 +58,13 @@ fn an_operator_starts_a_service_after_a_fault_and_restarts_its_dependents() {
     fragile("group", 1, "").inject("at=1 for=1 crash web,store", 0, &[]);
 
     let store = "store: { image: box, command: httpd -f -h /etc, expose: [80], init: true }";
-    let web = "web: { image: box, command: [sh, -c, 'echo >> /site/starts; exec httpd -f -h /etc'], expose: [80], init: true, volumes: ['site:/site'], depends_on: { store: { condition: service_started, restart: true } } }";
+    let web = "web: { image: box, command: [sh, -c, 'echo up >> /site/starts; exec httpd -f -h /etc'], expose: [80], init: true, volumes: ['site:/site'], depends_on: { store: { condition: service_started, restart: true } } }";
 
     // The setup and the run account for two starts.
-    let restarted = project("dependent", &[store, web], &with_check("test $(wc -l < starts) = 3"));
-    restarted.inject("at=1 restart store", 0, &[]);
-    restarted.inject("at=1 for=1 crash store", 1, &["CHECK-FAILED"]);
+    let system = with_check("test $(wc -l < starts) = 2");
+    let dependent = project("dependent", &[store, web], &system);
+    dependent.inject("at=1 for=1 crash store", 0, &[]);
+    dependent.inject("at=1 restart store", 1, &["site: up up up"]);
 }
 
 #[test]
@@ -175,7 +176,7 @@ fn a_deploy_repeats_the_pre_start_steps() {
         checks.step = { in = 'web', run = 'test -e /site/step2', after = 'v2' }";
     let system = format!("{VISITOR}\n{deploy}");
     project("deploy-steps", &[web], &system).run(
-        "sim system.toml --threads 1 --runs 1 --faults deploy",
+        "sim system.toml --threads 1 --runs 2 --faults deploy",
         0,
         &["v2"],
     );
@@ -184,8 +185,11 @@ fn a_deploy_repeats_the_pre_start_steps() {
 #[test]
 fn hooks_run_in_the_container_when_an_operator_starts_or_stops_it() {
     let web = "web: { image: box, command: httpd -f -h /etc, expose: [80], init: true, volumes: ['site:/site'], post_start: [{ command: [sh, -c, 'echo $$(id -u)$$A >> log'], user: '7', working_dir: /site, environment: { A: a } }], pre_stop: [{ command: [sh, -c, 'sleep 2; wget -qO /dev/null localhost/passwd && echo b >> /site/log'] }], stop_grace_period: 1s }";
-    let system = with_check("test \"$(xargs < log)\" = \"7a b 7a b 7a\"");
-    project("hooks", &[web], &system).inject("at=1 restart web", 0, &[]);
+
+    // Without a fault, the setup starts and stops it, and the run starts it.
+    let hooks = project("hooks", &[web], &with_check("test $(wc -l < log) = 3"));
+    hooks.inject("at=1 restart web", 1, &["site: 7a b 7a b 7a"]);
+    hooks.inject("at=1 for=1 crash web", 1, &["site: 7a b 7a 7a"]);
 
     let failing = WEB.replace("image:", "post_start: [{ command: ls /nothing }], image:");
     let report = ["a post_start hook failed", "/nothing: No such file"];
@@ -203,10 +207,10 @@ fn the_stop_signal_needs_a_handler_or_init() {
     project("ignored", &[web, worker], &system).inject(restart, 0, &[]);
 
     let with_init = worker.replace("image:", "init: true, image:");
-    project("init", &[web, &with_init], &system).inject(restart, 1, &["CHECK-FAILED"]);
+    project("init", &[web, &with_init], &system).inject(restart, 1, &["CHECK-FAILED at seed 1"]);
 
     let hasty = worker.replace("image:", "stop_grace_period: 1s, image:");
-    project("hasty", &[web, &hasty], &system).inject(restart, 1, &["CHECK-FAILED"]);
+    project("hasty", &[web, &hasty], &system).inject(restart, 1, &["CHECK-FAILED at seed 1"]);
 
     let trapping = "worker: { image: box, command: [sh, -c, 'trap \"touch /site/late; exit\" USR1; sleep 100000 & wait'], volumes: ['site:/site'], stop_signal: '10' }";
     project("trapping", &[web, trapping], &system).sim("", 0, &[]);
