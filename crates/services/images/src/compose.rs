@@ -121,6 +121,13 @@ pub struct Volume {
     pub target: String,
     pub read_only: bool,
     pub volume: VolumeOptions,
+    pub bind: BindOptions,
+}
+
+#[derive(Deserialize, Default, Clone)]
+#[serde(default)]
+pub struct BindOptions {
+    pub create_host_path: Option<bool>,
 }
 
 #[derive(Deserialize, Default, Clone)]

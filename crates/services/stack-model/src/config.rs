@@ -59,7 +59,6 @@ pub use builtin::{
 };
 pub use clients::METHODS;
 pub use compose::machine_name;
-pub use compose_keys::is_known_compose_key;
 pub use container::Container;
 pub use context::read_limited;
 pub use differences::Differences;

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
-use splitbrain_stack_model::config::is_known_compose_key;
 
 use super::Project;
 
+/// Another test keeps this page the same as the table in the code.
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/compose-keys.md");
 const COMPOSE: &str = r#"
 services:
   web: { image: box, command: httpd -f -h /etc, expose: [80], mem_limit: 1g, cpus: 2, x-own: 1 }
@@ -50,10 +51,49 @@ fn the_table_has_every_key_that_the_installed_compose_accepts() {
     let mut keys = BTreeSet::new();
     collect_keys(&schema, &schema, "", &mut keys);
     assert!(keys.len() > 200 && keys.contains("services.*.volumes.bind.propagation"));
-    assert!(!is_known_compose_key("services.*.volumes.bind.other"));
 
-    keys.retain(|key| !is_known_compose_key(key));
+    let listed = listed_keys();
+    let is_listed = |key: &str| listed.iter().any(|listed| listed.decides_about(key));
+    assert!(!is_listed("services.*.volumes.bind.other"));
+
+    keys.retain(|key| !is_listed(key));
     assert!(keys.is_empty(), "add these to config/compose_keys/table.rs: {keys:?}");
+}
+
+struct ListedKey {
+    path: String,
+    is_simulated: bool,
+}
+
+impl ListedKey {
+    /// To simulate a key says nothing about the keys inside it.
+    fn decides_about(&self, key: &str) -> bool {
+        let mut parts = self.path.split('.').zip(key.split('.'));
+        let is_inside = key.split('.').count() > self.path.split('.').count();
+        parts.all(|(own, other)| own == "*" || own == other) && !(is_inside && self.is_simulated)
+    }
+}
+
+fn listed_keys() -> Vec<ListedKey> {
+    let page = std::fs::read_to_string(PAGE).expect("the page exists");
+    let (service, top_level) = page.split_once("## Top-level").expect("it has two tables");
+
+    let mut listed = Vec::new();
+    for (prefix, table) in [("services.*.", service), ("", top_level)] {
+        for row in table.lines().filter_map(|line| line.strip_prefix("| `")) {
+            let (keys, rest) = row.split_once("` | ").expect("a row has several cells");
+            let is_simulated = rest.starts_with("Simulated");
+            let paths = keys.split("`, `").flat_map(expand).map(|key| format!("{prefix}{key}"));
+            listed.extend(paths.map(|path| ListedKey { path, is_simulated }));
+        }
+    }
+    listed
+}
+
+fn expand(keys: &str) -> Vec<String> {
+    let Some((start, rest)) = keys.split_once('{') else { return vec![keys.into()] };
+    let (choices, end) = rest.split_once('}').expect("the brace is closed");
+    choices.split(", ").flat_map(|choice| expand(&format!("{start}{choice}{end}"))).collect()
 }
 
 fn compose_executable() -> PathBuf {

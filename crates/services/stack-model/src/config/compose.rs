@@ -94,6 +94,7 @@ impl Images {
             }
             let fields = machines.read(&name, Entry::program)?.unwrap_or_default();
             let source = self.source_of_service(key, machines, &project, original)?;
+            mounts::ensure_sources_exist(service).map_err(|why| key.error(why))?;
             let mut mounts = mounts::of_service(self.directory(), &project, original, differences);
             mounts.extend(
                 granted_files::of_service(&project, original).map_err(|why| key.error(why))?,

@@ -11,7 +11,7 @@ mod values;
 use serde_json::Value;
 
 use super::differences::Differences;
-use table::{Row, SERVICE, Support, TOP_LEVEL};
+use table::{Row, SERVICE, TOP_LEVEL};
 
 /// In a path, this stands for a name that the user chooses.
 const ANY_NAME: &str = "*";
@@ -43,20 +43,6 @@ pub(super) fn check(document: &Value, services: &[&str], differences: &mut Diffe
         }
         _ => differences.add("", &path.join("."), reason),
     });
-}
-
-/// Whether the table decides about a key of the specification, such as `services.*.build.args`.
-pub fn is_known_compose_key(path: &str) -> bool {
-    let (table, path) = match path.strip_prefix("services.*.") {
-        Some(rest) => (SERVICE, rest),
-        None => (TOP_LEVEL, path),
-    };
-    let (index, path) = (Index::of(table), Vec::from_iter(path.split('.')));
-
-    // To simulate a key says nothing about the keys inside it.
-    let mut outer_rows = (1..path.len()).filter_map(|length| index.row(&path[..length]));
-    let is_covered = outer_rows.any(|row| !matches!(row.support, Support::Simulated));
-    is_covered || index.row(&path).is_some() || index.has_keys_inside(&path)
 }
 
 fn refers_to(references: &Value, name: &str) -> bool {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use splitbrain_core::Fingerprint;
-use splitbrain_images::compose::{Project, Volume};
+use splitbrain_images::compose::{Project, Service, Volume};
 use splitbrain_machine::container::{Initial, Mount, Source};
 
 use super::container::{NAMED, volume_name};
@@ -51,6 +51,19 @@ pub(super) fn of_service(
         kept.push(mount);
     }
     kept
+}
+
+/// With `create_host_path: false`, Docker does not start a container whose source is missing.
+pub(super) fn ensure_sources_exist(service: &Service) -> Result<(), String> {
+    let required = service.volumes.iter().filter(|it| it.bind.create_host_path == Some(false));
+    let mut sources = required.filter_map(|volume| volume.source.as_deref());
+
+    match sources.find(|path| !Path::new(path).exists()) {
+        Some(path) => {
+            Err(format!("{path} does not exist, and its mount has create_host_path: false"))
+        }
+        None => Ok(()),
+    }
 }
 
 /// The services whose volumes this one gets, each after its own lenders, and whether it may only
