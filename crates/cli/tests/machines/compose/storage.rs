@@ -2,7 +2,8 @@
 
 use super::Project;
 
-const CALM: &str = "--calm --runs 1";
+const CALM: &str = "--no-races";
+const RACES: &str = "sim system.toml --threads 1 --only-races";
 
 /// `app` runs the scripts in `./site/cgi-bin`, and `files` serves what they leave in `/data`.
 fn two_services(name: &str, source: &str, settings: &str, system: &str) -> Project {
@@ -57,18 +58,18 @@ fn a_power_cut_stops_all_sharers_and_loses_only_what_was_not_synced() {
 clients.visitor.requests = [{ post = "{app}/cgi-bin/upload?{unique}", name = "upload" }]
 checks.kept = { at-least-once = "upload", in = "files", run = "cat /served/*.txt" }
 "#;
-    let power_cut = "--inject at=1 for=1 power-cut app";
+    let power_cut = "sim system.toml --threads 1 --runs 3 --shrink 2 --inject at=1 for=1 power-cut app";
 
     for (name, source) in [("volume", "data"), ("directory", "./old")] {
         let project = two_services(&format!("power-{name}"), source, "", system);
         project.write("old/kept.txt", "");
 
         script(&project, "upload", "echo $QUERY_STRING > /data/$QUERY_STRING.txt");
-        project.sim(power_cut, 1, &["ONCE-LOST", "app and files lose power"]);
+        project.run(power_cut, 1, &["ONCE-LOST", "app and files lose power"]);
         project.run("replay", 1, &["identical"]);
 
         script(&project, "upload", "echo $QUERY_STRING | dd of=/data/$QUERY_STRING.txt conv=fsync");
-        project.sim(power_cut, 0, &["passed"]);
+        project.run(power_cut, 0, &["passed"]);
     }
 }
 
@@ -99,17 +100,17 @@ fn trials_find_a_lost_update_between_instances_unless_a_lock_prevents_it() {
     let in_file = ["RACE-DATA", "./data/total ends up with different contents"];
     let in_table = ["RACE-DATA", "the table totals ends up with different rows"];
 
-    python_service("file", count).sim("--only-races", 1, &in_file);
-    python_service("locked_file", count).sim("--only-races", 0, &["passed"]);
-    python_service("sqlite", count).sim("--only-races", 1, &in_table);
-    python_service("locked_sqlite", count).sim("--only-races", 0, &["passed"]);
+    python_service("file", count).run(RACES, 1, &in_file);
+    python_service("locked_file", count).run(RACES, 0, &["passed"]);
+    python_service("sqlite", count).run(RACES, 1, &in_table);
+    python_service("locked_sqlite", count).run(RACES, 0, &["passed"]);
 }
 
 #[test]
 fn one_instance_wakes_another_through_the_kernel() {
     for mode in ["socket", "inotify", "times"] {
         let request = r#"{ get = "{app}/", expect = 200 }"#;
-        python_service(mode, request).sim("--calm --runs 1 --no-races", 0, &["passed"]);
+        python_service(mode, request).sim(CALM, 0, &["passed"]);
     }
 }
 
