@@ -64,6 +64,18 @@ fn a_lost_response_or_a_failed_job_must_not_move_money_twice() {
 }
 
 #[test]
+fn a_provider_that_makes_the_id_from_the_request_moves_the_money_once() {
+    let request = r#"{ post = "{app}/payout", json.name = "{unique}" }"#;
+    let repeated = [["POST /payout", "RACE-RETRY", "repeated side effect"]];
+
+    for (id, status, races) in [("tr_{request.to}", 0, &[][..]), ("{request.to}", 1, &repeated)] {
+        let bank = BANK.replace("{number}", id);
+        let here = club("derived", &format!("env.JOB = 'pay_out'{bank}"), request);
+        check_races(&here, TRIALS, status, races);
+    }
+}
+
+#[test]
 fn an_ignored_key_and_a_swallowed_error_are_reported_but_a_recorded_failure_is_not() {
     let requests = r#"
         { post = "{app}/message", json.text = "hi", headers.Idempotency-Key = "{uuid}" },

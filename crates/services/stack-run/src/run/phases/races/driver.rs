@@ -336,6 +336,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         self.database.snapshot(self.run, is_thorough)?;
         let system = self.run.system;
         let mut facts = self.database.row_changes(self.run, before, &self.ids);
+        let mut created = BTreeSet::new();
         for (id, call) in service_calls(self.run, first_call) {
             let is_stub = matches!(system.program(call.to).builtin, Some(Builtin::Stub(_)));
             // A call has its effect even if the response is lost.
@@ -345,6 +346,10 @@ impl<'r, 'a> Driver<'r, 'a> {
             if !(is_stub && call.may_write() && is_new && self.activity.is_work(call)) {
                 continue;
             }
+            if derived_id(call, &self.ids).is_some_and(|id| !created.insert((&call.text, id))) {
+                continue;
+            }
+
             let name = call.kind.signature.to_string();
             if !system.races.ignores(&name) {
                 let body = sent_fields(call).unwrap_or_default();
@@ -371,6 +376,16 @@ impl<'r, 'a> Driver<'r, 'a> {
         self.ids.add(number.to_string(), &format!("{}{label}", placeholder.replace(name, SERIAL)));
         Some(value)
     }
+}
+
+/// The ID of the object that a call to a stub has created, if the stub makes it from the request,
+/// as in `pay_{request.order}`. Such a provider answers the same call with the same object.
+fn derived_id(call: &Call, ids: &Ids) -> Option<String> {
+    let id = call.response_json()?.get("id")?.as_str()?.to_owned();
+
+    // An ID that was sent names something that already exists, such as the account to charge.
+    let is_new = !call.text.contains(&id);
+    (is_new && ids.replace(id.clone()) != id).then_some(id)
 }
 
 /// The fields of a call to a stub. The body of an email changes too freely to be compared.
