@@ -19,9 +19,10 @@ const RUFF_ENVIRONMENT: &str = "target/ruff";
 
 /// Python programs, each as the path prefixes of its files. mypy checks them separately, because
 /// many files have the same name. A `*` stands for each directory in turn.
-const PYTHON_PROGRAMS: [&str; 2] = [
+const PYTHON_PROGRAMS: [&str; 3] = [
     "course/shift/test/ course/shop/given/oncall.py",
     "crates/services/stack-run/src/backend/hooks/python/",
+    "tools/docker/",
 ];
 /// The same, for the programs that import third-party libraries.
 const PYTHON_PROGRAMS_WITH_LIBRARIES: [&str; 18] = [

@@ -212,6 +212,7 @@ const LAYOUT_PATHS: &str =
 const AARCH64_PATHS: &str = "tools/aarch64/ crates/services/machine/src/supervisor/arch";
 /// Functions in tools/aarch64/tests.sh. The shortest is first, because it also waits for the build.
 const AARCH64_TESTS: [&str; 4] = ["timer", "runtimes", "machines", "wallet"];
+const DOCKER_PATHS: &str = "tools/docker/ tools/image/ crates/cli/src/own_container";
 
 /// Lists every job, starting with the core.
 pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
@@ -246,6 +247,7 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
     add("listings", steps::listings, vec!["javascript", "rust"], LISTING_PATHS)?;
     add("layouts", layouts::steps, layouts::NAMES.into(), LAYOUT_PATHS)?;
     add("aarch64", steps::aarch64, AARCH64_TESTS.into(), AARCH64_PATHS)?;
+    add("docker", steps::docker, vec!["cases", "wallet"], DOCKER_PATHS)?;
     Ok(jobs)
 }
 
@@ -259,10 +261,11 @@ impl Job {
         self.name.split_once('/').map_or(&self.name, |(group, _)| group)
     }
 
-    /// Whether it only runs when it is named. These jobs reproduce findings in other people's
-    /// packages, while `planted` and `releases` guard our own detection.
+    /// Whether it only runs when it is named. `projects` reproduces findings in other people's
+    /// packages, while `planted` and `releases` guard our own detection. `docker` emulates a whole
+    /// computer, while `machines` compares the simulator with its stored results.
     pub(super) fn is_for_releases(&self) -> bool {
-        self.group() == "projects"
+        matches!(self.group(), "docker" | "projects")
     }
 
     /// Whether a name on the command line refers to this job.

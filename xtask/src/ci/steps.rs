@@ -283,6 +283,18 @@ pub(super) fn aarch64<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
     vec![Step::run("qemu", tree.program("bash", &["tools/aarch64/run.sh", test]), remedy)]
 }
 
+pub(super) fn docker<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
+    let remedy = "The logs are in target/docker/work/out. See tools/docker/README.md.";
+    let mut qemu = tree.program("bash", &["tools/docker/run.sh", test]);
+
+    if test == "cases" {
+        return vec![Step::run("qemu", qemu, remedy)];
+    }
+
+    qemu.arg(tree.file_of("splitbrain"));
+    vec![build(tree), Step::run("qemu", qemu, remedy)]
+}
+
 pub(super) fn containers<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", CONTAINERS, &[])
 }

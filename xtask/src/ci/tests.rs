@@ -196,8 +196,8 @@ fn a_job_that_runs_out_of_time_has_not_passed() {
 fn options_select_jobs_and_the_time_limit() {
     let all = jobs::all(&Tree::find().unwrap()).unwrap();
     let select = |line| Options(&words(line)).select(&all).ok().map(|jobs| jobs.len());
-    let projects = select("projects").unwrap();
-    assert_eq!(["", "--catch-up"].map(select), [Some(all.len() - projects); 2]);
+    let for_releases = select("docker projects").unwrap();
+    assert_eq!(["", "--catch-up"].map(select), [Some(all.len() - for_releases); 2]);
     assert_eq!(select("--list"), Some(all.len()));
     assert_eq!(select("--quick node/raft"), Some(3));
     assert_eq!(select("layouts --except=layouts/broken"), Some(3));

@@ -1,0 +1,3 @@
+#!/bin/sh
+echo "$QUERY_STRING" >>/dev/shm/notes
+printf 'Content-Type: text/plain\r\n\r\n'

@@ -1,0 +1,2 @@
+services:
+  base: { environment: { COLOR: base, SHAPE: base }, volumes: ["./site:/base"] }
