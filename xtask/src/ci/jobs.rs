@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 31] = [
+const QUEUED: [(&str, Steps, &str); 32] = [
     (
         "stack",
         steps::stack,
@@ -133,6 +133,12 @@ const QUEUED: [(&str, Steps, &str); 31] = [
         "snippets",
         steps::snippets,
         "crates/ course/ docs/ guide/src/ tools/snippets/ xtask/src/snippets",
+    ),
+    (
+        "compose",
+        steps::compose,
+        "crates/services/images/ crates/services/machine/ crates/services/stack tools/docker/ \
+         crates/cli/src/own_container crates/cli/tests/machines/compose",
     ),
     (
         "containers",
@@ -263,7 +269,7 @@ impl Job {
 
     /// Whether it only runs when it is named. `projects` reproduces findings in other people's
     /// packages, while `planted` and `releases` guard our own detection. `docker` emulates a whole
-    /// computer, while `machines` compares the simulator with its stored results.
+    /// computer, while `compose` compares the simulator with its stored results.
     pub(super) fn is_for_releases(&self) -> bool {
         matches!(self.group(), "docker" | "projects")
     }

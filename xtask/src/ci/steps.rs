@@ -43,6 +43,7 @@ const STACK: &str = "test(/^search::planted_bugs|^suggestions::a_suggested_check
 const DEMO_TYPES: &str = "test(/^shops::.*_are_typed/)";
 const EXPRESS: &str = "test(the_shop_in_javascript)";
 const AXUM: &str = "test(the_shop_in_rust)";
+const COMPOSE: &str = "test(/^compose::/)";
 const CONTAINERS: &str = "test(/^containers::/)";
 const PYTHON_LINES: &str = "test(/^python_lines::(frameworks|a_hang|a_library)/)";
 const RUST_LINES: &str = "test(calls_through_rust_drivers_have_lines)";
@@ -108,6 +109,7 @@ pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         DEMO_TYPES,
         EXPRESS,
         AXUM,
+        COMPOSE,
         CONTAINERS,
         PYTHON_LINES,
         RUST_LINES,
@@ -293,6 +295,10 @@ pub(super) fn docker<'a>(tree: &'a Tree, test: &str) -> Vec<Step<'a>> {
 
     qemu.arg(tree.file_of("splitbrain"));
     vec![build(tree), Step::run("qemu", qemu, remedy)]
+}
+
+pub(super) fn compose<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", COMPOSE, &[])
 }
 
 pub(super) fn containers<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

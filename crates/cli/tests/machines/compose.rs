@@ -1,10 +1,11 @@
 //! What a Compose file means. Every service runs in a BusyBox image, so no engine is needed.
 
-// Declare each file of tests as `#[path = "compose/NAME.rs"] mod NAME;`.
 #[path = "compose/keys.rs"]
 mod keys;
 #[path = "compose/lifecycles.rs"]
 mod lifecycles;
+#[path = "compose/like_docker.rs"]
+mod like_docker;
 #[path = "compose/own_container.rs"]
 mod own_container;
 #[path = "compose/settings.rs"]

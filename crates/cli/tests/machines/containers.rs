@@ -163,10 +163,7 @@ secrets: { word: { file: word.txt } }
         &[("compose.yaml", compose), ("system.toml", config), ("word.txt", "sesame")],
     );
     sh(&here, "mkdir notes && echo original > notes/note");
-    let gaps = [
-        "files that web-1, worker and client exchange through the volume pages",
-        "the effect of web.1.mem_limit and web.1.volumes:/var/run/docker.sock",
-    ];
+    let gaps = ["the effect of web.1.mem_limit and web.1.volumes:/var/run/docker.sock"];
     check(&here, "splitbrain sim system.toml --seed 0", 0, &gaps);
     assert_eq!(read(here.join("notes/note")), "original\n");
     write(&here, "word.txt", "other");
@@ -216,7 +213,7 @@ secrets: { key: { file: key.txt } }
     let files = [("compose.yaml", compose), ("system.toml", config), ("Dockerfile", dockerfile)];
     let here = project("starting", &files);
     write(&here, "key.txt", "Zq81mVd0pLx3Tt7w\n");
-    check(&here, "splitbrain sim system.toml --seed 0", 0, &["app, worker-1, worker-2 and client"]);
+    check(&here, "splitbrain sim system.toml --seed 0", 0, &["1 run passed"]);
     write(&here, "system.toml", &config.replace("wget -qO- app", "! cat /run/secrets/key"));
     let text = check(&here, "splitbrain sim system.toml --seed 0", 1, &["***"]);
     assert!(!text.contains("Zq81"), "{text}");
