@@ -1,6 +1,6 @@
 //! What only Compose knows about a project's variables: their values, and which ones are not set.
 //!
-//! Its output has neither, so both are added to it as extensions. An export then has them too.
+//! Its output has neither, so both are added to it as extensions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
