@@ -72,8 +72,9 @@ pub(crate) enum Command {
     #[command(override_usage = "splitbrain sim [OPTIONS] <FILE.toml>\n       \
                                 splitbrain sim [OPTIONS] <NODE>")]
     Sim {
-        /// A built-in node (see 'splitbrain list'), or the path to a Maelstrom program (requires
-        /// -w)
+        /// A system.toml, a built-in node (see 'splitbrain list'), or the path to a Maelstrom
+        /// program (requires -w)
+        #[arg(value_name = "FILE.toml|NODE")]
         node: String,
         #[command(flatten)]
         words: Words<sim::Sim>,

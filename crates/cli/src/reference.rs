@@ -32,12 +32,14 @@ In a clone, `cargo splitbrain COMMAND` runs the program without installing it. `
 | `SPLITBRAIN_CONTAINER` | `always` or `never` test a `system.toml` in [splitbrain's container](../start/install.md#macos-and-windows) |
 | `TERM=dumb` | no colors, no progress line |
 
-| time option | limits | commands |
-|---|---|---|
-| `--for` | the whole test, in real time | `sim`, `chaos` |
-| `--time-limit` | how long each run sends requests and injects faults, on the run's own clock | `sim NODE`, `campaign NODE`, `test` |
+| time option | commands | limits | maximum |
+|---|---|---|---|
+| `--for` | `sim`, `chaos system.toml` | how long the test starts new runs, in real time | a year |
+| `--for` | any other `chaos` | how long its only run sends requests and injects faults | 28 hours |
+| `--time-limit` | `sim NODE`, `campaign NODE` | how long each run sends requests and injects faults, in simulated time | an hour |
+| `--time-limit` | `test` | the same, on the run's own clock | about 27 hours in real time |
 
-Both take seconds, or a unit as in `500ms`, `10m` or `8h`. `chaos` has only one limit, so it also accepts `--time-limit` for `--for`. With a `system.toml`, the length of a run is [`time` under `[test]`](system-file.md#test-settings).
+Both take seconds, or a unit as in `500ms`, `10m` or `1h`. `chaos` has only one limit, so it also accepts `--time-limit` for `--for`. With a `system.toml`, the length of a run is [`time` under `[test]`](system-file.md#test-settings).
 
 Failing runs are saved in `.splitbrain/runs` under the current directory: see [Run files](run-files.md).
 ";

@@ -302,9 +302,7 @@ fn usual(common: &Common, budget: Budget, is_real: bool) -> Result<Options> {
 
 /// Parses `--faults`. Returns `None` if the option was not given.
 fn fault_kinds(names: &[String], is_real: bool) -> Result<Option<Vec<FaultKind>>> {
-    let engine = FaultKind::engine(is_real);
-    let kinds = names.iter().filter_map(|name| engine.parse_or_none(name).transpose());
-    let kinds = kinds.collect::<Result<_, String>>().map_err(|why| anyhow!("--faults: {why}"))?;
+    let kinds = FaultKind::engine(is_real).parse_list(names).map_err(|why| anyhow!(why))?;
     Ok(Some(kinds).filter(|_| !names.is_empty()))
 }
 

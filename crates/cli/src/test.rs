@@ -11,6 +11,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use splitbrain_checkers::Judge;
 use splitbrain_core::account::Account;
+use splitbrain_core::fault_names::selected;
 use splitbrain_core::symptom::Symptom;
 use splitbrain_core::workload::Sizes;
 use splitbrain_core::{FaultKind, Ratio, SharedSort, Time, Validity, quantity};
@@ -36,9 +37,10 @@ pub(crate) fn test(options: &Test) -> Result<u8> {
             options.nodes.join(",")
         );
     }
-    let has_victims = options.fault_kinds().iter().any(|kind| *kind != FaultKind::Partition);
+    let kinds = selected(&options.nemesis).map_err(anyhow::Error::msg)?;
+    let has_victims = kinds.iter().any(|kind| *kind != FaultKind::Partition);
     if !options.nemesis_targets.is_empty() && !has_victims {
-        bail!("--fault-targets only applies to kill and pause; add one of them to --faults");
+        bail!("--fault-targets only applies to crash and pause; add one of them to --faults");
     }
     // Otherwise each process of `splitbrain node NAME` would wait for the compiler.
     if let ([command, name, ..], Some("splitbrain")) =
@@ -324,9 +326,9 @@ impl Test {
     fn untried(&self, effects: &[Effect]) -> String {
         let is_mild = |it: &Effect| it.kind == "kill" && it.at_once < usize::from(self.nodes());
         let hint = if self.fault_kinds().is_empty() {
-            "this test had no faults: try --faults partition,kill"
+            "this test had no faults: try --faults partition,crash"
         } else if self.exercise.is_none() && effects.iter().any(is_mild) {
-            "no kill hit all nodes at once: try --fault-targets all"
+            "no crash hit all nodes at once: try --fault-targets all"
         } else {
             return String::new();
         };

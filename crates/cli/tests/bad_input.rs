@@ -78,6 +78,7 @@ fn help_shows_both_forms_unless_the_subject_is_named() {
 
 #[test]
 fn a_project_file_in_place_of_a_node_leads_to_system_toml() {
+    refuses(&["sim"], "<FILE.toml|NODE>");
     fs::create_dir_all(Path::new(HERE).join("webapp/ready")).unwrap();
     file("webapp/pyproject.toml", "[project]");
     file("webapp/ready/system.toml", "");
@@ -98,6 +99,7 @@ fn a_number_out_of_range_is_refused_before_anything_runs() {
     refuses(&["sim", "abd", "--seeds", "5..2"], "FIRST..END");
     refuses(&["sim", "abd", "--nodes", "0"], "a number from 1 to 1000");
     refuses(&["sim", "abd", "--time-limit", "99999999999"], "a time from 1ms to 1h");
+    refuses(&["chaos", "--for", "2d"], "a time from 1ms to 28h");
     refuses(&["sim", "abd", "--latency", "99999999999"], "a time from 0");
     for (option, count) in [("--node-count", "0"), ("--nodes", "0"), ("--nodes", "201")] {
         refuses(&["test", "-w", "echo", "--bin", "x", option, count], "from 1 to 200");
@@ -111,6 +113,7 @@ fn a_file_that_is_no_recipe_says_where() {
     for (name, content, because) in [
         ("binary", "\u{0}\u{1}\u{2}".to_owned(), "line 1"),
         ("cut", good[..good.len() / 2].to_owned(), "at line"),
+        ("cut-regression", r#"{"calls": {"client-1": 0,"#.to_owned(), "is truncated"),
         ("other-version", good.replace("\"version\": 2", "\"version\": 9"), "version 9"),
         ("other-workload", draw("broadcast"), "recipe is for the workload \"broadcast\""),
     ] {

@@ -74,6 +74,9 @@ fn check_faults(title: &str, command: &str, later_error: &str) {
 
         assert_stops(&run(&directory, None, &line), expected, &line);
     }
+
+    let line = format!("{command} --faults none,crash");
+    assert_stops(&run(&directory, None, &line), "none cannot be combined", &line);
 }
 
 fn check_inject(title: &str, command: &str, later_error: &str) {
@@ -88,7 +91,9 @@ fn check_inject(title: &str, command: &str, later_error: &str) {
             _ => "is not supported by",
         };
 
-        assert_stops(&run(&directory, None, &line), expected, &line);
+        let outcome = run(&directory, None, &line);
+        assert_stops(&outcome, expected, &line);
+        assert!(!outcome.1.contains(", idle-close"), "{line} offers too much: {}", outcome.1);
     }
 }
 

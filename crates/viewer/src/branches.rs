@@ -242,7 +242,9 @@ pub(crate) fn wait_for(command: &mut Command) -> Result<()> {
     let patience = Patience { silence: None, whole: Some(TIME_MAX) };
     let ended = process::run(command, &AtomicBool::new(false), patience, UNHEARD)?;
     ensure!(ended.excess.is_none(), "the run did not finish");
-    if ended.status.and_then(|status| status.code()).is_none_or(|code| code > 1) {
+
+    // Each of the three verdicts, including an inconclusive one, leaves a run to show.
+    if ended.status.and_then(|status| status.code()).is_none_or(|code| code > 2) {
         let said = ended.errors.trim();
         let why = said.rsplit_once("error: ").map_or(said, |(_, why)| why);
         bail!("the run failed: {why}");

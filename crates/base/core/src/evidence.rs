@@ -184,7 +184,8 @@ impl Successes {
         if supported.kinds.len() > 1 { supported } else { self.clone() }
     }
 
-    fn total(&self) -> Counts {
+    /// The counts of all kinds together.
+    pub fn total(&self) -> Counts {
         let mut total = Counts::default();
         self.kinds.values().for_each(|counts| total.add(*counts));
         total

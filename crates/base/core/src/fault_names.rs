@@ -120,12 +120,17 @@ impl<K: Copy> Engine<K> {
     /// # Errors
     /// If the word is not a fault, or if the engine does not support it.
     pub fn parse(&self, word: &str) -> Result<K, String> {
+        self.parse_offering(word, FaultName::ALL)
+    }
+
+    /// Parses a name in a place where errors may only suggest the `offered` faults.
+    pub(crate) fn parse_offering(&self, word: &str, offered: &[FaultName]) -> Result<K, String> {
         let word = word.trim();
         let Some(name) = FaultName::find(word) else {
-            return Err(self.unknown(word));
+            return Err(self.unknown(word, offered));
         };
 
-        self.kind(name).ok_or_else(|| self.unsupported(name))
+        self.kind(name).ok_or_else(|| self.alternatives(name, offered))
     }
 
     /// Parses one item of `--faults`, which may also be `none`.
@@ -136,10 +141,26 @@ impl<K: Copy> Engine<K> {
         if word.trim() == NONE { Ok(None) } else { self.parse(word).map(Some) }
     }
 
+    /// Parses all items of `--faults`.
+    ///
+    /// # Errors
+    /// As for [`parse`](Self::parse) and [`selected`].
+    pub fn parse_list(&self, words: &[String]) -> Result<Vec<K>, String> {
+        let items = words.iter().map(|word| self.parse_or_none(word));
+        let items = items.collect::<Result<Vec<_>, _>>();
+
+        selected(&items.map_err(|why| format!("--faults: {why}"))?)
+    }
+
     /// Explains that the engine lacks a fault, and what it has instead.
     pub fn unsupported(&self, name: FaultName) -> String {
+        self.alternatives(name, FaultName::ALL)
+    }
+
+    fn alternatives(&self, name: FaultName, offered: &[FaultName]) -> String {
         let has_it = |kinds: &[K]| kinds.iter().any(|kind| (self.name_of)(*kind) == name);
-        let closest = name.similar().iter().find(|other| self.kind(**other).is_some());
+        let closest =
+            name.similar().iter().find(|other| self.names(offered).any(|it| it == **other));
 
         let advice = match (self.elsewhere, closest) {
             (Some((kinds, advice)), _) if has_it(kinds) => format!(" ({advice})"),
@@ -147,27 +168,40 @@ impl<K: Copy> Engine<K> {
             _ => String::new(),
         };
 
-        format!("{name} is not supported by {}{advice}; {}", self.title, self.listing())
+        format!("{name} is not supported by {}{advice}; {}", self.title, self.listing(offered))
     }
 
-    fn unknown(&self, word: &str) -> String {
-        let spellings = self.names().flat_map(FaultName::spellings).copied();
+    fn unknown(&self, word: &str, offered: &[FaultName]) -> String {
+        let spellings = self.names(offered).flat_map(FaultName::spellings).copied();
 
         match nearest(word, spellings) {
             Some(near) => format!("unknown fault {word:?}; did you mean {near:?}?"),
-            None => format!("unknown fault {word:?}; {}", self.listing()),
+            None => format!("unknown fault {word:?}; {}", self.listing(offered)),
         }
     }
 
-    fn listing(&self) -> String {
-        let names = Vec::from_iter(self.names().map(FaultName::as_str));
+    fn listing(&self, offered: &[FaultName]) -> String {
+        let names = Vec::from_iter(self.names(offered).map(FaultName::as_str));
 
         format!("expected one of {}", names.join(", "))
     }
 
-    fn names(&self) -> impl Iterator<Item = FaultName> {
-        self.kinds.iter().copied().map(self.name_of)
+    fn names(&self, offered: &[FaultName]) -> impl Iterator<Item = FaultName> {
+        self.kinds.iter().copied().map(self.name_of).filter(move |name| offered.contains(name))
     }
+}
+
+/// Returns the faults that the items of `--faults` select. `None` stands for `none`.
+///
+/// # Errors
+/// If the items include both `none` and a fault.
+pub fn selected<K: Copy>(items: &[Option<K>]) -> Result<Vec<K>, String> {
+    let kinds: Vec<K> = items.iter().flatten().copied().collect();
+    if !kinds.is_empty() && kinds.len() < items.len() {
+        return Err(format!("--faults: {NONE} cannot be combined with a fault"));
+    }
+
+    Ok(kinds)
 }
 
 #[cfg(test)]

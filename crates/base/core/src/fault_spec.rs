@@ -10,6 +10,20 @@ use crate::quantity;
 
 const TIME_MAX: Duration = Duration::from_secs(100 * 3_600);
 
+/// The faults that have a form in [`targets`].
+const SCHEDULABLE: &[FaultName] = &[
+    FaultName::Partition,
+    FaultName::Delay,
+    FaultName::Crash,
+    FaultName::PowerCut,
+    FaultName::Pause,
+    FaultName::Restart,
+    FaultName::Failover,
+    FaultName::DiskFull,
+    FaultName::ClockJump,
+    FaultName::RegionOutage,
+];
+
 /// One scheduled fault. `K` is the engine's type for its kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FaultSpec<K> {
@@ -63,7 +77,7 @@ impl<K: Copy> FaultSpec<K> {
         let (settings, words) = split(&text, &example)?;
         let [word, names @ ..] = &words[..] else { return Err(example) };
 
-        let kind = engine.parse(word)?;
+        let kind = engine.parse_offering(word, SCHEDULABLE)?;
         let name = (engine.name_of)(kind);
         let targets = targets(name, names, prefix)?;
 

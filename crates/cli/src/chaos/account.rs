@@ -30,10 +30,10 @@ pub(super) fn of(
         account.miss(&format!("no {} took effect", kind.name()), why);
     }
     if subject.requested.contains(&Trouble::Cut) && !subject.kinds.contains(&Trouble::Cut) {
-        account.pass_over("cuts", "a single server cannot be partitioned");
+        account.pass_over("partitions", "a single server cannot be partitioned");
     }
     for effect in run.effects.iter().filter(|effect| effect.hit > 0) {
-        let kind = Trouble::ALL.into_iter().find(|kind| kind.name() == effect.kind);
+        let kind = Trouble::ALL.into_iter().find(|kind| kind.name() == effect.label());
         let given =
             subject.injected.iter().filter(|it| kind.is_some_and(|kind| is_of(kind, &it.fault)));
         if let missed @ 1.. = (given.count() as u64).saturating_sub(effect.hit) {

@@ -146,8 +146,8 @@ fn requested_kinds(options: &Chaos) -> Result<BTreeSet<Trouble>> {
     let is_built_in = options.node == "raft" && options.any.workload.is_none();
     let engine = if is_built_in { Trouble::BUILT_IN } else { Trouble::ANY_SERVER };
 
-    let kinds = options.faults.iter().filter_map(|name| engine.parse_or_none(name).transpose());
-    kinds.collect::<Result<_, _>>().map_err(|why| anyhow!("--faults: {why}"))
+    let kinds = engine.parse_list(&options.faults).map_err(|why| anyhow!(why))?;
+    Ok(kinds.into_iter().collect())
 }
 
 fn program(options: &Chaos) -> Result<Program> {

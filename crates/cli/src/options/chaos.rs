@@ -20,7 +20,7 @@ pub(crate) struct Chaos {
     /// How long to send requests and inject faults, such as 30s, 10m or 8h. In chaos, --time-limit
     /// means the same
     #[arg(long = "for", alias = "time-limit", default_value = "30s", value_name = "TIME")]
-    #[arg(value_parser = time("for", Span::seconds(ms(1), 100_000)))]
+    #[arg(value_parser = time("for", Span::seconds(ms(1), 28 * 3_600)))]
     pub(crate) time_limit: Duration,
     /// The same as --for, in minutes
     #[arg(long, value_name = "MINUTES", conflicts_with = "time_limit")]

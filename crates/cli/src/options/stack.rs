@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, Subcommand};
+use clap::{Arg, Args, Subcommand};
 use splitbrain_core::ms;
 use splitbrain_core::quantity;
 use splitbrain_runner::sim::TEST_TIME;
@@ -69,7 +69,7 @@ pub(crate) enum Stack {
         shrink: u32,
     },
     /// Test the services in a system.toml in real time, with fault injection
-    #[command(name = "chaos system.toml", hide = true)]
+    #[command(name = "chaos system.toml", hide = true, mut_args(with_real_time_faults))]
     #[command(override_usage = "splitbrain chaos [OPTIONS] <FILE.toml>")]
     #[command(after_help = "Examples:\n  splitbrain chaos system.toml\n  \
                             splitbrain chaos system.toml --for 5m --faults crash,partition")]
@@ -165,7 +165,7 @@ pub(crate) struct Common {
     /// The faults to inject: lost-answer, reset, delay, partition, crash, power-cut, pause,
     /// restart, truncated-response, idle-close, blackhole, disk-full, clock-jump, http-429,
     /// http-503, deploy, failover, region-outage, or none [default: all up to blackhole, and any
-    /// deploy in the file; chaos skips power-cut and blackhole]
+    /// deploy in the file]
     #[arg(long, value_delimiter = ',', value_name = "KINDS")]
     pub(crate) faults: Vec<String>,
     /// Inject a specific fault instead of random ones, such as 'at=1 for=2 crash db' or 'at=1 for=4
@@ -194,6 +194,16 @@ pub(crate) struct Common {
     /// Run once with the seed and faults in this file (used by the course)
     #[arg(long, hide = true)]
     pub(crate) scenario: Option<PathBuf>,
+}
+
+/// `chaos` shares `--faults` with `sim`, but lacks the faults that need the simulator.
+fn with_real_time_faults(arg: Arg) -> Arg {
+    const HELP: &str = "The faults to inject: lost-answer, reset, delay, partition, crash, pause, \
+                        restart, truncated-response, idle-close, blackhole, http-429, http-503, \
+                        deploy, failover, region-outage, or none [default: all up to idle-close, \
+                        and any deploy in the file]";
+
+    if arg.get_id() == "faults" { arg.help(HELP) } else { arg }
 }
 
 fn first_seeds(text: &str) -> Result<Range<u64>, String> {

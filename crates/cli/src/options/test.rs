@@ -89,7 +89,8 @@ pub(crate) struct Test {
     #[arg(value_delimiter = ',', value_parser = process_fault, value_name = "KINDS")]
     pub(crate) nemesis: Vec<ProcessFault>,
     /// How many nodes each crash or pause affects: one, minority, majority, all. Separate several
-    /// values with commas to cycle through them [default: one or a minority, at random]
+    /// values with commas to cycle through them. Not available with --simulate, --lockstep or
+    /// --exercise [default: one or a minority, at random]
     #[arg(long = "fault-targets", alias = "nemesis-targets")]
     #[arg(value_delimiter = ',', value_name = "TARGETS", requires = "nemesis")]
     #[arg(conflicts_with_all = ["virtual_time", "exercise"])]

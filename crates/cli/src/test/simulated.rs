@@ -29,7 +29,7 @@ pub(super) fn account<W: Judge>(
             has_messages: false,
             has_services: subject.uses_services(),
         };
-        let what = format!("no {} took effect", name(kind.name()));
+        let what = format!("no {} took effect", kind.name());
         match idle.excuse::<W>().filter(|_| is_idle) {
             Some(why) => account.pass_over("partitions", why),
             None if !has_begun => {
@@ -59,7 +59,7 @@ const NO_MESSAGE: &str =
 pub(super) fn notes(subject: &Witness, report: &Report) -> String {
     let (mut lines, metrics) = (Vec::new(), &report.metrics);
     if report.validity() == Validity::Valid {
-        let kinds = metrics.faults.iter().map(|(kind, n)| format!("{} {}", name(kind), count(*n)));
+        let kinds = metrics.faults.iter().map(|(kind, n)| format!("{kind} {}", count(*n)));
         let kinds = kinds.collect::<Vec<_>>().join(", ");
         lines.extend((!kinds.is_empty()).then(|| processes::row("faults", &kinds)));
     }
@@ -68,9 +68,4 @@ pub(super) fn notes(subject: &Witness, report: &Report) -> String {
     let findings = failure.map_or(&[][..], |failure| &failure.run.verdict.findings);
     lines.extend(processes::traceback(traceback.as_slice(), findings, None));
     lines.iter().map(|line| format!("  {line}\n")).collect()
-}
-
-/// The name of a kind in the option `--faults`.
-fn name(kind: &str) -> &str {
-    if kind == FaultKind::Crash.name() { "kill" } else { kind }
 }

@@ -51,7 +51,7 @@ impl Told {
 #[test]
 fn a_redis_that_syncs_survives_kills_and_restarts() {
     let told = redis("-w txn-list-append --time-limit 2 --inject 'at=1 for=0.1 kill n1'");
-    told.check(0, &["kill 1 of 1 hit n1"]);
+    told.check(0, &["crash 1 of 1 hit n1"]);
     assert!(told.last_reads().iter().any(|read| read["request"]["txn"][0][1] == 0));
     redis("-w lin-kv --rolling-restart 2").check(0, &["restart 2 of 2 hit n1"]);
 }
@@ -137,14 +137,14 @@ fn a_rolling_restart_allows_no_refusals() {
 fn cuts_miss_servers_that_share_a_file() {
     let options = "--time-limit 1 --leader-only --inject 'at=0 for=0.1 cut n1'";
     let told = members(options, "follows");
-    told.check(2, &["no cut took effect", "{peers}"]);
+    told.check(2, &["no partition took effect", "{peers}"]);
 }
 
 #[test]
 fn a_served_broadcast_gets_its_topology_after_each_start() {
     let node = format!("mine --bin {DEMOS}/python/broadcast.py");
     let told = served("-w broadcast --time-limit 2 --inject 'at=1 for=0.1 kill n2'", &node);
-    told.check(0, &["kill 1 of 1"]);
+    told.check(0, &["crash 1 of 1"]);
 }
 
 #[test]

@@ -17,7 +17,8 @@ fn each_kind_of_fault_hits_the_built_in_server() {
         ("--rolling-restart 1", "restart"),
     ] {
         let told = splitbrain(&format!("chaos {option}"));
-        told.check(0, &["✓ raft", kind]);
+        let label = kind.replace("kill", "crash");
+        told.check(0, &["✓ raft", if kind == "cut" { "partition" } else { label.as_str() }]);
         assert!(told.effect(kind, "hit") > 0, "{kind}");
     }
 }
@@ -42,7 +43,10 @@ fn power_cuts_miss_a_program_that_does_not_note_its_syncs() {
 #[test]
 fn cuts_clocks_and_disks_miss_a_program_that_takes_no_part() {
     let told = store("--faults cut,clock,disk --time-limit 4", "none");
-    told.check(2, &["no cut took effect: no message", "no clock fault took effect: no server"]);
+    told.check(
+        2,
+        &["no partition took effect: no message", "no clock fault took effect: no server"],
+    );
     assert_eq!(told.effect("lost folder", "hit"), 0);
 }
 
@@ -59,7 +63,7 @@ fn signals_reach_the_child_of_a_wrapper() {
 #[test]
 fn signals_miss_a_server_that_has_detached_itself() {
     let told = store("--nodes 1 --faults kill --time-limit 2", "escapes");
-    told.check(2, &["no kill took effect: the server's port stayed open"]);
+    told.check(2, &["no crash took effect: the server's port stayed open"]);
     let told = store("--nodes 1 --rolling-restart 1", "escapes");
     told.check(2, &["no restart took effect: the server's port"]);
     let told = store("--nodes 1 --faults pause --time-limit 8", "escapes");
@@ -83,7 +87,7 @@ fn few_successes_are_inconclusive() {
 #[test]
 fn nothing_that_cannot_take_effect_gives_a_plain_pass() {
     for (options, gap) in [
-        ("--faults cut", "cut"),
+        ("--faults cut", "partition"),
         ("--faults none --consistency-models serializable", "--consistency-models"),
         ("--faults none --settle 1", "--settle"),
         ("--faults none --stretch 2", "--stretch"),

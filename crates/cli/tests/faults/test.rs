@@ -89,7 +89,7 @@ fn a_partition_misses_a_single_node_and_a_late_fault_misses_all() {
     let told = set(options, "none");
     told.check(
         2,
-        &["a single node cannot be partitioned", "no kill or pause took effect: no fault started"],
+        &["a single node cannot be partitioned", "no crash or pause took effect: no fault started"],
     );
 }
 
@@ -97,7 +97,7 @@ fn a_partition_misses_a_single_node_and_a_late_fault_misses_all() {
 fn signals_miss_a_program_that_has_detached_itself() {
     let options = "--node-count 1 --time-limit 3 --nemesis-interval 1 --seed 1 --nemesis";
     let told = set(&format!("{options} kill"), "escapes");
-    told.check(2, &["no kill took effect: a detached child process"]);
+    told.check(2, &["no crash took effect: a detached child process"]);
     let told = set(&format!("{options} pause"), "escapes");
     told.check(2, &["no pause took effect: the program kept responding"]);
 }
@@ -135,7 +135,7 @@ fn a_program_that_uses_only_services_passes_partitions_with_a_remark() {
 fn only_partitions_may_miss_a_program_without_messages() {
     let late = "-w echo --time-limit 0.5 --nemesis partition,kill --nemesis-interval 9999";
     let told = demo(late, "echo.py");
-    told.check(2, &["no kill took effect: no fault started"]);
+    told.check(2, &["no crash took effect: no fault started"]);
     assert_eq!(told.json["account"]["missing"].as_array().unwrap().len(), 1);
 }
 
@@ -146,7 +146,7 @@ fn in_lockstep_a_partition_needs_messages_too() {
     test("echo", "echo.py").check(0, &[NEEDS_NONE]);
     test("lin-kv", "lin_kv.py").check(0, &[ONLY_SERVICES]);
     let told = test("broadcast", "broadcast.py");
-    told.check(0, &["faults kill "]);
+    told.check(0, &["faults crash "]);
     assert!(!told.screen.contains("not tested"), "{}", told.screen);
     let alone = format!("test {faults} -w broadcast --node-count 1 --bin {DEMOS}/broadcast.py");
     splitbrain(&alone).check(2, &["no partition took effect"]);
@@ -164,7 +164,7 @@ fn nothing_that_cannot_take_effect_gives_a_plain_pass() {
     for engine in ["", "--lockstep --runs 3"] {
         for (options, gap) in [
             ("--nemesis partition", "partition"),
-            ("--nemesis kill --nemesis-interval 9999", "kill"),
+            ("--nemesis kill --nemesis-interval 9999", "crash"),
             ("--nemesis pause --nemesis-interval 9999", "pause"),
             ("--nemesis-targets all", "--fault-targets"),
             ("--consistency-models serializable", "--consistency-models"),

@@ -135,6 +135,7 @@ fn a_released_processes_recipe_still_replays() {
     harmless["faults"] = serde_json::json!([]);
     fs::write(here.join("recipe.json"), harmless.to_string()).unwrap();
     check(&here, "replay recipe.json --trust", 2, &["simulator has changed"]);
+    check(&here, "replay recipe.json --trust --out again", 2, &[]);
 }
 
 #[test]

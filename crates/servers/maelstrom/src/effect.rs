@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use splitbrain_checkers::Judge;
+use splitbrain_core::fault_names::FaultName;
 use splitbrain_core::workload::Workload;
 use splitbrain_core::{ErrorCode, History, NodeId, Operation, Outcome, Time, remark};
 
@@ -46,7 +47,10 @@ pub struct Effect {
 impl Effect {
     /// The kind as reports show it. JSON has `kind` itself, which scripts match on.
     pub fn label(&self) -> &'static str {
-        if self.kind == "lost folder" { "disk wipe" } else { self.kind }
+        match self.kind {
+            "lost folder" => "disk wipe",
+            kind => FaultName::find(kind).map_or(kind, FaultName::as_str),
+        }
     }
 }
 
@@ -264,7 +268,7 @@ mod tests {
         let kill = &effects[2];
         assert_eq!((kill.begun, kill.hit, kill.at_once), (4, 3, 2));
         assert_eq!(Vec::from_iter(&kill.nodes), ["n1", "n2"]);
-        assert_eq!(undecided(&effects), ["no cut or clock took effect: too short"]);
+        assert_eq!(undecided(&effects), ["no partition or clock took effect: too short"]);
     }
 
     #[test]

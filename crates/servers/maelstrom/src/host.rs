@@ -291,7 +291,7 @@ fn check(options: &TestOptions) -> Result<(), HostError> {
         return refuse("the rate must be at most a million requests per second".into());
     }
     if options.time_limit > Duration::from_secs(100_000) {
-        return refuse("a test may take at most 100000 s".into());
+        return refuse("a test may take at most 100000 s (about 27 hours)".into());
     }
     Ok(())
 }

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use splitbrain_checkers::consistency::Model;
+use splitbrain_core::fault_names::selected;
 use splitbrain_core::quantity::{self, Span};
 use splitbrain_core::{FaultKind, SharedSort, ms, us};
 use splitbrain_search::{Budget, Plan};
@@ -96,7 +97,7 @@ impl Clusters {
     pub(crate) fn read(given: &Given) -> Result<Self> {
         let seed = given.number("seed", 0..=u64::MAX)?;
         let faults = given.list("faults", |name| FaultKind::SIMULATOR.parse_or_none(name))?;
-        let faults = faults.map(|kinds| kinds.into_iter().flatten().collect());
+        let faults = faults.as_deref().map(selected).transpose()?;
         let models = given.list("consistency-models", consistency_model)?.unwrap_or_default();
         Ok(Self {
             seeds: seed.map(|seed| seed..seed.saturating_add(1)).or(given.value("seeds", seeds)?),

@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use serde::de::IgnoredAny;
 use splitbrain_search::comparison::Baseline;
-use splitbrain_sim::Recipe;
+use splitbrain_sim::{Recipe, RecipeError};
 use splitbrain_text_file::decode;
 
 use crate::error::{Context, Result, bail};
@@ -16,10 +17,25 @@ use crate::error::{Context, Result, bail};
 /// When the file cannot be read, or is no recipe.
 pub fn read_recipe(file: &Path) -> Result<Recipe> {
     let text = read_text(file)?;
-    match Recipe::from_json(&text) {
+    let read = Recipe::from_json(&text);
+
+    // The rest of a file may be what tells its format, so a part of one is not guessed at.
+    if matches!(read, Err(RecipeError::Syntax { .. }))
+        && let Some(why) = truncation(&text)
+    {
+        bail!("{}: the file is truncated: {why}", file.display());
+    }
+
+    match read {
         Err(_) if is_history(&text) => Err(HISTORY).context(file.display()),
         read => read.context(file.display()),
     }
+}
+
+/// Returns the error if the text ends in the middle of its first JSON object.
+fn truncation(text: &str) -> Option<serde_json::Error> {
+    let error = serde_json::from_str::<IgnoredAny>(text).err()?;
+    (error.is_eof() && text.trim_start().starts_with('{')).then_some(error)
 }
 
 /// The baseline in a file; `-` is the standard input.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use splitbrain_core::Validity;
 use splitbrain_search::runs;
 use splitbrain_sim::{Effort, Recipe};
 
@@ -126,7 +127,12 @@ impl Replay {
     ) -> Result<u8> {
         let subject = program.subject()?;
         if let Some(out) = &self.out {
-            return Ok(u8::from(!runs::rerun(subject, recipe, out)?.verdict.findings.is_empty()));
+            let mut run = runs::rerun(subject, recipe, out)?;
+            if doubt.is_some() && run.verdict.validity() == Validity::Valid {
+                run.verdict.undecided.extend(doubt);
+                runs::write_run(out, recipe, &run)?;
+            }
+            return Ok(run.verdict.validity().exit_status());
         }
         let shrinking = Effort { runs: 5_000, threads: cores(), alone: true };
         let effort = if self.shrink { shrinking } else { Effort::NONE };

@@ -66,13 +66,7 @@ impl Trouble {
 
     /// The name under which reports count it.
     pub const fn name(self) -> &'static str {
-        match self {
-            Self::Kill => "kill",
-            Self::Pause => "pause",
-            Self::Cut => "cut",
-            Self::Disk => "disk",
-            Self::Clock => "clock",
-        }
+        self.fault_name().as_str()
     }
 }
 

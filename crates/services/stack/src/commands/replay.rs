@@ -124,7 +124,10 @@ fn from_file(file: &Path) -> Result<SavedRun> {
     let is_recipe = text.trim_start().starts_with('{');
     let data = if is_recipe { Some(&*text) } else { report::embedded_recipe(&text) };
     let data = data.with_context(|| {
-        format!("{name} has no replay data; only bug reports from 'splitbrain sim' can be replayed")
+        format!(
+            "{name} has no replay data: it is truncated, or is not a bug report from 'splitbrain \
+             sim', which ends with that data"
+        )
     })?;
     let mut saved = SavedRun::parse(file, data)?;
     let recipe = &mut saved.recipe;

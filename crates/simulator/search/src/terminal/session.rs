@@ -317,9 +317,17 @@ fn measured(metrics: &splitbrain_sim::Metrics, account: Option<&Account>) -> Met
     const PERCENT_MIN: u64 = 20;
     let error = account.and_then(|account| account.errors.most_frequent());
     let error = error.filter(|(_, times)| times * 100 >= metrics.operations * PERCENT_MIN);
-    let error = error.map(|(text, times)| {
-        format!("{} of {} failed with: {text}", count(times), plural(metrics.operations, "request"))
+    // Its count includes retries and final reads, so it is no share of the operations.
+    let error = error.map(|(text, _)| format!("most frequent error: {text}"));
+
+    // The reason for weak evidence counts more successes than the table, which has only `ok`.
+    let results = metrics.successes.total().succeeded.saturating_sub(metrics.ok);
+    let is_weak = account.is_some() && metrics.evidence_gap(metrics.worlds).is_some();
+    let results = (is_weak && results > 0).then(|| {
+        format!("{} more got a result such as a missing key, which is a success", count(results))
     });
+    let error = results.into_iter().chain(error).reduce(|first, next| format!("{first}; {next}"));
+
     let quantiles = |spans: &Histogram| {
         let quantile = |part| spans.quantile(part, 100);
         quantile(50).map(|p50| Latency {

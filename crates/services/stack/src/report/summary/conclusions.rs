@@ -304,13 +304,14 @@ impl<'a> Summary<'a> {
                 let is_usual =
                     |it: &FaultKind| it.is_basic() || planned.contains(it) || extra.contains(it);
                 let usual = Vec::from_iter(FaultKind::ALL.into_iter().filter(is_usual));
-                verdict.obligations.require(Subject::AnyFault, reason(&usual));
+                let is_supported = |it: &FaultKind| !(self.is_real && it.needs_simulation());
+                let supported = Vec::from_iter(usual.iter().copied().filter(is_supported));
+                verdict.obligations.require(Subject::AnyFault, reason(&supported));
                 verdict.not_tested.splice(0..0, Some(describe(&usual)).filter(|it| !it.is_empty()));
                 // A shortened test may miss an extra fault, but that fault must have a target.
                 let is_owed = |it: &&FaultKind| {
                     let is_sampled = self.possible_faults.contains(it) || **it == FaultKind::Deploy;
-                    !(self.is_real && it.needs_simulation())
-                        && (options.budget.is_default || !is_sampled)
+                    is_supported(it) && (options.budget.is_default || !is_sampled)
                 };
                 extra.iter().filter(is_owed).copied().collect()
             }
@@ -400,5 +401,10 @@ mod tests {
             met.chain([Subject::Test]).for_each(|it| verdict.obligations.meet(&it));
             assert_says(&case, &verdict.obligations.reasons().concat(), expected);
         }
+
+        let summary = Summary::new(&system, true, &SetupResult::default());
+        let mut verdict = summary.facts();
+        summary.require_faults(&Options::default(), &mut verdict);
+        assert!(!verdict.obligations.reasons().concat().contains("power-cut"), "chaos skips it");
     }
 }
