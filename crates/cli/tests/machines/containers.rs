@@ -98,6 +98,22 @@ fn the_shops_race_is_found_in_node_behind_tini() {
 }
 
 #[test]
+fn an_entrypoint_drops_root_with_sudo() {
+    let config = r#"
+        machines.app = { build = ".", port = 80 }
+        clients.client = "curl -fs {app} | grep nobody"
+    "#;
+    let image = r#"
+        FROM debian:12-slim
+        RUN apt-get update && apt-get install -y --no-install-recommends busybox sudo
+        CMD ["sudo", "-u", "nobody", "sh", "-c", "cd /tmp; whoami > index.html; busybox httpd -f"]
+    "#;
+    let here = project("sudo", &[("system.toml", config), ("Dockerfile", image)]);
+
+    check(&here, "splitbrain sim system.toml --seed 0", 0, &["passed"]);
+}
+
+#[test]
 fn archives_run_without_an_engine_a_shell_or_glibc_beside_a_host_program() {
     let config = r#"
         machines.musl = { image = "musl.tar.gz", port = 80, run = "test ! -e /obsolete && chown web /etc && su web -c hello" }
@@ -225,9 +241,9 @@ fn the_secrets_of_a_compose_file_and_its_build_reach_no_output() {
 services:
   web:
     build: { context: ., args: { NPM_TOKEN: Zq81arg } }
-    command: sh -c 'echo using $$(cat /built /admin /run/secrets/word /code) $$(cut -d= -f2 /vars /app/.env /pay.ini) $$MAPS_KEY $$OTHER; exec hello'
+    command: sh -c 'echo using $$(cat /built /admin /run/secrets/word /code) $$(cut -d= -f2 /conf/db.ini) $$(cut -d= -f2 /vars /app/.env /pay.ini) $$MAPS_KEY $$OTHER; exec hello'
     environment: { ADMIN_PASSWORD_FILE: /admin, OTHER: "${SHELL_TOKEN}" }
-    volumes: ["./admin.txt:/admin", "./prod.vars:/vars"]
+    volumes: ["./admin.txt:/admin", "./prod.vars:/vars", "./conf:/conf"]
     secrets: [word]
     configs: [code, { source: pay, target: /pay.ini }]
     expose: [80]
@@ -247,6 +263,7 @@ configs: { code: { content: Zq81config }, pay: { file: pay.ini } }
         ("pay.ini", "api_key=Zq81setting\n"),
     ];
     let here = project("secrets", &files);
+    sh(&here, "mkdir conf && echo password=Zq81directory > conf/db.ini");
     write(
         &here,
         "podman",
@@ -261,7 +278,7 @@ configs: { code: { content: Zq81config }, pay: { file: pay.ini } }
     check(&here, sim, 0, &[]);
     check(&here, search, 0, &[]);
     let log = read(here.join(".splitbrain/runs/latest/logs/web.log"));
-    assert!(log.contains("using *** *** *** *** *** eu-west-1 *** *** *** ***"), "{log}");
+    assert!(log.contains("using *** *** *** *** *** *** eu-west-1 *** *** *** ***"), "{log}");
 
     append(&here, "Dockerfile", "RUN echo got $(cat /built) and $MAPS_KEY; false");
     let text = check(&here, sim, 3, &["got *** and ***"]);

@@ -91,6 +91,7 @@ fn what_a_program_can_see_comes_from_the_seed() {
 fn each_way_to_wait_takes_simulated_time() {
     assert_eq!(said(&probed(&["waits"], 0, &[])), ["alarm 1.5", "lock 2.0", "5000000"]);
     assert_eq!(said(&probed(&["children"], 0, &[]))[1..], ["1 -9 [1, 2]"]);
+    assert_eq!(said(&probed(&["named_pipe"], 0, &[])), ["read 0.5 hi", "write 1.0", "alarm 1.5"]);
 }
 
 #[test]
@@ -104,7 +105,6 @@ fn a_drifting_clock_wakes_a_sleeper() {
 fn what_cannot_be_simulated_is_named() {
     for (probe, id, words) in [
         ("spins", "MACHINE-SPIN", "(python3) used 5 s of CPU time"),
-        ("named_pipe", "MACHINE-CALL", "is blocked in the system call openat"),
         ("unsupported", "MACHINE-CALL", "made the system call semget"),
     ] {
         let found = findings(&probed(&[probe], 0, &[]));

@@ -83,6 +83,58 @@ grep '^192.0.2.7 fixed$' /etc/hosts
 }
 
 #[test]
+fn an_entrypoint_logs_through_named_pipes_and_the_streams_of_pid_one() {
+    let script = r#"
+rm -f /log /first /linked.log
+mkfifo /log /first
+ln -s /proc/1/fd/1 /linked.log
+cat /log >> /proc/1/fd/2 2> /dev/null &
+sleep 1
+printf 'through %s\n' pipe > /log
+(printf 'through %s\n' link > /linked.log) > /dev/null
+
+echo early > /first &
+sleep 1
+is "$(cat /first)" early
+
+(sleep 1; echo late > /first) &
+read word < /first
+is $word late
+
+not timeout 1 cat /first
+"#;
+
+    let project = probed("pipes", "services: { probe: { <<: *probe } }", &[], "", script);
+    project.sim("", 0, &["passed"]);
+    project.run("replay 1", 0, &["identical"]);
+
+    let log = std::fs::read_to_string(project.here.join(".splitbrain/runs/latest/logs/probe.log"));
+    let log = log.expect("the run was saved");
+    assert!(log.contains("through pipe") && log.contains("through link"), "{log}");
+}
+
+#[test]
+fn a_named_pipe_connects_two_services() {
+    let compose = r#"
+services:
+  sender:
+    <<: *site
+    command: sh -c 'rm -f /data/pipe; mkfifo /data/pipe; echo hi > /data/pipe && exec httpd -f'
+    volumes: ["data:/data"]
+  probe: { <<: *probe, volumes: ["./probe.sh:/probe.sh:ro", "data:/data"] }
+volumes: { data: }
+"#;
+    let script = r#"
+sleep 2
+is "$(cat /data/pipe)" hi
+sleep 1
+nc sender 80 < /dev/null
+"#;
+
+    probed("shared-pipe", compose, &["sender"], "", script).sim("", 0, &["passed"]);
+}
+
+#[test]
 fn services_in_one_namespace_share_their_ports() {
     let compose = r#"
 services:

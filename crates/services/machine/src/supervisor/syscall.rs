@@ -69,6 +69,9 @@ fn attempt(kernel: &mut Kernel, call: &mut Call) -> handler::Result {
     if call.is_first_attempt && kernel.network.has_local_connections() {
         kernel.flush_loopback()?;
     }
+    if call.progress.pipe.is_some() {
+        return files::open_named_pipe(kernel, call);
+    }
     let syscall = lookup(call.number);
     blocking::count_busy_polls(kernel, call, syscall.is_some_and(|syscall| syscall.only_polls));
     let describe = |call: &Call| format!("the system call {}", table::name(call.number));

@@ -5,6 +5,7 @@
 mod error;
 mod file_watcher;
 mod memory;
+mod named_pipe;
 mod native;
 pub(super) mod procfs;
 pub(super) mod ptrace;

@@ -119,7 +119,27 @@ def spins():
 
 def named_pipe():
     os.mkfifo("pipe")
-    open("pipe").close()
+    begun = time.time()
+
+    def send():
+        with open("pipe", "w") as pipe:
+            pipe.write("hi")
+
+    threading.Timer(0.5, send).start()
+    with open("pipe") as pipe:
+        say("read", round(time.time() - begun, 1), pipe.read())
+
+    threading.Timer(0.5, os.open, ["pipe", os.O_RDONLY]).start()
+    send()
+    say("write", round(time.time() - begun, 1))
+
+    os.mkfifo("unused")
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    signal.setitimer(signal.ITIMER_REAL, 0.5)
+    try:
+        open("unused")
+    except KeyboardInterrupt:
+        say("alarm", round(time.time() - begun, 1))
 
 
 def unsupported():

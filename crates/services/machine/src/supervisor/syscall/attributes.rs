@@ -7,12 +7,12 @@ use nix::libc;
 use rustix::io::Errno;
 
 use super::handler::{Outcome, Result};
-use super::paths::{self, PathArg};
+use super::paths::PathArg;
 use super::users;
 use crate::supervisor::abi::{Timespec, Timeval, int};
 use crate::supervisor::fs::Touch;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::tracee::Call;
+use crate::supervisor::tracee::{Call, procfs};
 
 /// How a call names its file.
 #[derive(Clone, Copy)]
@@ -100,6 +100,8 @@ fn look_up(call: &Call, subject: Subject) -> Result<io::Result<fs::Metadata>> {
                 _ => fs::symlink_metadata(PathArg::At(1).resolve(call)?),
             }
         }
-        Subject::Fd | Subject::Relative(_) => fs::metadata(paths::of_descriptor(call.tid, int(fd))),
+        Subject::Fd | Subject::Relative(_) => {
+            fs::metadata(procfs::of_descriptor(call.tid, int(fd)))
+        }
     })
 }

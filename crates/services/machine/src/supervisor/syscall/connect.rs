@@ -14,7 +14,7 @@ use crate::supervisor::abi::{SUN_PATH, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::{Family, SocketId, SocketState};
-use crate::supervisor::tracee::Call;
+use crate::supervisor::tracee::{Call, procfs};
 
 pub(super) fn connect(kernel: &mut Kernel, call: &mut Call) -> Result {
     let file = descriptor(kernel, call, call.args[0])?;
@@ -128,7 +128,7 @@ fn replace_socket(
 /// A Unix socket of the host, such as that of a real database, is out of reach.
 fn connect_unix(kernel: &mut Kernel, call: &Call) -> Result<()> {
     let path = call.memory.path(call.args[1].wrapping_add(SUN_PATH))?;
-    let target = std::fs::canonicalize(paths::resolve(call.tid, libc::AT_FDCWD, &path));
+    let target = std::fs::canonicalize(procfs::resolve(call.tid, libc::AT_FDCWD, &path));
     if !path.as_os_str().is_empty() && target.is_ok_and(|target| paths::is_real(kernel, &target)) {
         return refuse(kernel, call, &path.to_string_lossy(), Errno::CONNREFUSED);
     }

@@ -16,7 +16,7 @@ use crate::supervisor::abi::{int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::fs::{FileId, Naming, Scope, Touch};
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::tracee::{Call, procfs};
+use crate::supervisor::tracee::{Call, procfs, ptrace};
 use crate::wire::MachineEvent;
 
 pub(super) fn open(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
@@ -31,6 +31,49 @@ pub(super) fn open(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
     create_or_resize(kernel, call, path, (flags & libc::O_TRUNC != 0).then_some(0))
 }
 
+/// Completes an `open` once the pipe's other end is open, or a signal interrupts it.
+pub(super) fn open_named_pipe(kernel: &mut Kernel, call: &Call) -> Result {
+    let Some(pipe) = &call.progress.pipe else { return Ok(Outcome::Continue) };
+
+    let other_end = pipe.has_partner()?.then(|| pipe.open_other_end()).transpose()?;
+    if other_end.is_some() || is_interrupted(kernel, call)? {
+        kernel.threads.execute(call)?;
+        return Ok(Outcome::Continue);
+    }
+
+    kernel.expect_other_machines(pipe.device()?);
+    Ok(Outcome::Block)
+}
+
+/// Containers log to `/proc/1/fd/1`, but a machine's PID 1 is its supervisor. This opens the
+/// descriptor of the container's program instead.
+fn open_standard_stream(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
+    /// Beyond the part of the stack that a function may use without reserving it.
+    const BELOW_STACK: u64 = 256;
+
+    let fd = paths::descriptor_of_init(path.resolve(call)?);
+    let Some(fd) = fd.filter(|_| kernel.roots.current().is_some()) else {
+        return Ok(Outcome::Continue);
+    };
+
+    // A hook or a health check has its own user namespace, so it can only reach its own streams.
+    let namespace = |pid| fs::read_link(format!("/proc/{pid}/ns/user")).ok();
+    let main = kernel.threads.main_process;
+    let owner = if namespace(main) == namespace(call.tid) { main } else { call.tid };
+    let substitute = format!("/proc/{owner}/fd/{fd}\0");
+
+    let registers = ptrace::registers(call.tid)?.ok_or(Errno::SRCH)?;
+    let address = registers.stack_pointer().wrapping_sub(BELOW_STACK);
+    let original = call.memory.bytes(address, substitute.len())?;
+    let mut args = call.args;
+    args[path.index()] = address;
+
+    call.memory.write(address, substitute.as_bytes())?;
+    kernel.threads.execute_instead(call, call.number, args)?;
+    call.memory.write(address, &original)?;
+    Ok(Outcome::Continue)
+}
+
 pub(super) fn creat(kernel: &mut Kernel, call: &mut Call) -> Result {
     check_space_to_create(kernel, call, PathArg::Cwd(0))?;
     create_or_resize(kernel, call, PathArg::Cwd(0), Some(0))
@@ -42,7 +85,9 @@ pub(super) fn truncate(kernel: &mut Kernel, call: &mut Call) -> Result {
 
 fn create_or_resize(kernel: &mut Kernel, call: &Call, path: PathArg, size: Option<u64>) -> Result {
     let Some(entry) = paths::entry(kernel, call, path)? else { return Ok(Outcome::Continue) };
-    let Some(entry) = paths::unless_standard_stream(entry) else { return Ok(Outcome::Continue) };
+    let Some(entry) = paths::unless_standard_stream(entry) else {
+        return open_standard_stream(kernel, call, path);
+    };
     let file = match fs::metadata(&entry.path) {
         Ok(file) if file.is_file() => FileId::from(&file),
         Err(_) if inode(&entry).is_none() => return create_entry(kernel, call, &entry),

@@ -10,7 +10,9 @@ use super::handler::Result;
 use crate::supervisor::abi::int;
 use crate::supervisor::fs::FileId;
 use crate::supervisor::kernel::Kernel;
-use crate::supervisor::tracee::{Call, Tid};
+use crate::supervisor::tracee::{Call, Tid, procfs};
+
+const LINKS_MAX: usize = 40;
 
 /// The index of a path among a call's arguments.
 #[derive(Clone, Copy)]
@@ -37,22 +39,7 @@ impl PathArg {
             Self::Cwd(_) => libc::AT_FDCWD,
             Self::At(index) => int(args[index - 1]),
         };
-        resolve(tid, directory, path)
-    }
-}
-
-/// A path by which the supervisor reaches the same file as a thread.
-pub(super) fn resolve(tid: Tid, directory: i32, path: &Path) -> PathBuf {
-    match path.strip_prefix("/proc/self") {
-        Ok(rest) => Path::new(&format!("/proc/{tid}")).join(rest),
-        Err(_) => of_descriptor(tid, directory).join(path),
-    }
-}
-
-pub(super) fn of_descriptor(tid: Tid, fd: i32) -> PathBuf {
-    match fd {
-        libc::AT_FDCWD => format!("/proc/{tid}/cwd").into(),
-        fd => format!("/proc/{tid}/fd/{fd}").into(),
+        procfs::resolve(tid, directory, path)
     }
 }
 
@@ -90,13 +77,20 @@ pub(super) fn entry(kernel: &Kernel, call: &Call, arg: PathArg) -> Result<Option
 /// Returns `None` for `/dev/stderr` and any other link into `/proc/self`, which would lead the
 /// supervisor to one of its own descriptors.
 pub(super) fn unless_standard_stream(entry: Entry) -> Option<Entry> {
-    const LINKS_MAX: usize = 40;
     let follow = |link: &PathBuf| {
         let target = link.parent()?.join(fs::read_link(link).ok()?);
         Some(fs::canonicalize(target.parent()?).ok()?.join(target.file_name()?))
     };
     let mut chain = std::iter::successors(Some(entry.path.clone()), follow).take(LINKS_MAX);
     (!chain.any(|path| path.starts_with("/proc/1/fd"))).then_some(entry)
+}
+
+/// The descriptor of PID 1 that a path names, either itself or through symlinks.
+pub(super) fn descriptor_of_init(path: PathBuf) -> Option<u16> {
+    let follow = |link: &PathBuf| Some(link.parent()?.join(fs::read_link(link).ok()?));
+    let mut chain = std::iter::successors(Some(path), follow).take(LINKS_MAX);
+
+    chain.find_map(|path| path.to_str()?.strip_prefix("/proc/1/fd/")?.parse().ok())
 }
 
 /// Whether a canonical path is a file of the host, rather than of this machine.

@@ -9,12 +9,12 @@ use rustix::net::sockopt::{self, Timeout};
 use super::addresses::{bind_address, ipv4_address, return_address, return_bytes};
 use super::blocking::has_timed_out;
 use super::handler::{Outcome, Result, check, descriptor};
-use super::{paths, udp, users};
+use super::{udp, users};
 use crate::supervisor::abi::{Layout, SUN_PATH, SockaddrNl, int, register};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::net::{Family, Service, SocketState, timer_option};
-use crate::supervisor::tracee::Call;
+use crate::supervisor::tracee::{Call, procfs};
 use crate::wire::MachineEvent;
 
 /// Removes the flags from a socket type.
@@ -97,7 +97,7 @@ fn bind_natively(kernel: &mut Kernel, call: &Call) -> Result {
 
     // Other machines can connect to a socket in the shared storage.
     let path = call.memory.path(call.args[1].wrapping_add(SUN_PATH)).unwrap_or_default();
-    let file = std::fs::metadata(paths::resolve(call.tid, libc::AT_FDCWD, &path));
+    let file = std::fs::metadata(procfs::resolve(call.tid, libc::AT_FDCWD, &path));
     if let Some(file) = file.ok().filter(|file| file.file_type().is_socket()) {
         kernel.expect_other_machines(file.dev());
     }

@@ -96,7 +96,7 @@ fn as_seen_by_program(stat: &rustix::fs::Stat) -> Stat {
 fn rewrite(kernel: &mut Kernel, call: &Call, stat: &mut Stat) {
     kernel.metadata.rewrite(stat, kernel.clock);
     if let Some(credentials) = users::credentials(kernel, call.tid) {
-        stat.st_uid = credentials.user.effective;
+        stat.st_uid = users::file_owner(credentials);
         stat.st_gid = credentials.group.effective;
     } else {
         // Otherwise, the system's files would only belong to the program if the user is root.

@@ -23,6 +23,15 @@ pub(super) fn credentials(kernel: &Kernel, tid: Tid) -> Option<Credentials> {
     kernel.threads.all.get(&tid)?.credentials
 }
 
+/// The user to whom every file seems to belong.
+pub(super) const fn file_owner(credentials: Credentials) -> u32 {
+    match credentials.user {
+        // sudo takes these IDs to read its rules, which it rejects unless they belong to root.
+        Ids { real: 0, effective: 1, saved: 0 } => 0,
+        Ids { effective, .. } => effective,
+    }
+}
+
 pub(super) fn get_real(kernel: &Kernel, call: &Call, kind: Kind) -> Result {
     Ok(Outcome::count(ids(kernel, call, kind)?.real))
 }

@@ -53,8 +53,28 @@ pub(crate) fn describe(tid: Tid) -> String {
     format!("thread {tid} ({})", read(tid, "comm").trim())
 }
 
-pub(super) fn current_syscall(tid: Tid) -> Option<Sysno> {
-    Sysno::new(read(tid, "syscall").split(' ').next()?.parse().ok()?)
+/// The call that a thread sleeps in, and its arguments.
+pub(super) fn current_syscall(tid: Tid) -> Option<(Sysno, Vec<u64>)> {
+    let text = read(tid, "syscall");
+    let (number, args) = text.split_once(' ')?;
+    let parse = |word: &str| u64::from_str_radix(word.strip_prefix("0x")?, 16).ok();
+
+    Some((Sysno::new(number.parse().ok()?)?, args.split(' ').map_while(parse).collect()))
+}
+
+/// A path by which the supervisor reaches the same file as a thread.
+pub(crate) fn resolve(tid: Tid, directory: i32, path: &Path) -> PathBuf {
+    match path.strip_prefix("/proc/self") {
+        Ok(rest) => Path::new(&format!("/proc/{tid}")).join(rest),
+        Err(_) => of_descriptor(tid, directory).join(path),
+    }
+}
+
+pub(crate) fn of_descriptor(tid: Tid, fd: i32) -> PathBuf {
+    match fd {
+        nix::libc::AT_FDCWD => format!("/proc/{tid}/cwd").into(),
+        fd => format!("/proc/{tid}/fd/{fd}").into(),
+    }
 }
 
 pub(super) fn activity(tid: Tid) -> Option<Activity> {

@@ -6,6 +6,7 @@ use syscalls::Sysno;
 
 use super::error::{IfMapped, Result};
 use super::memory::Memory;
+use super::named_pipe::PipeEnd;
 use super::vdso::VdsoClock;
 use super::{Tid, ptrace};
 use crate::container::User;
@@ -132,6 +133,8 @@ pub(crate) struct Progress {
     pub(crate) sync: Option<u64>,
     /// A copy of the epoll descriptor that it waits for.
     pub(crate) epoll: Option<OwnedFd>,
+    /// Its end of the named pipe that it is opening.
+    pub(crate) pipe: Option<PipeEnd>,
 }
 
 /// An intercepted system call.

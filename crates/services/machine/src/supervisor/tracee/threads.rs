@@ -181,11 +181,13 @@ impl Threads {
                         event => event,
                     }
                 }
-                (Some(INTERRUPT), _) => match self.inspect(tid, &mut samples)? {
-                    Inspection::Spinning => return Ok(Stop::SpinLoop),
-                    Inspection::Working => continue,
-                    Inspection::Stopped(event) => event,
-                },
+                (Some(INTERRUPT), _) if self.watchdog.pipe().is_none() => {
+                    match self.inspect(tid, &mut samples)? {
+                        Inspection::Spinning => return Ok(Stop::SpinLoop),
+                        Inspection::Working => continue,
+                        Inspection::Stopped(event) => event,
+                    }
+                }
                 (event, _) => event,
             };
             let Some(Event::Seccomp) = event else { break event };
@@ -195,6 +197,7 @@ impl Threads {
             }
         };
         match event {
+            Some(INTERRUPT) => return self.on_named_pipe(tid),
             Some(Event::Signal(libc::SIGSEGV)) if emulate_counter_read(tid, now)? => {}
             Some(Event::Signal(number)) => return Ok(self.on_signal(tid, number)),
             Some(Event::Exec) => self.on_exec(pid, credentials, rng)?,
@@ -225,7 +228,10 @@ impl Threads {
             ptrace::set_registers(tid, &original.with_syscall(number, args))?;
         }
         ptrace::resume_to_syscall(tid, None)?;
-        self.next_stop(tid)?;
+        // The `open` of a named pipe was stopped before it reached the filter.
+        while self.next_stop(tid)? == Some(Event::Seccomp) {
+            ptrace::resume_to_syscall(tid, None)?;
+        }
         let Some(result) = ptrace::registers(tid)?.map(|after| after.result()) else {
             return killed;
         };
@@ -338,6 +344,29 @@ impl Threads {
         if thread.needs_counter_trap {
             self.restore_counter_trap(tid)?;
         }
+        Ok(Stop::Syscall)
+    }
+
+    /// Restarts an `open` that the watchdog has interrupted, and intercepts it this time.
+    fn on_named_pipe(&mut self, tid: Tid) -> Result<Stop> {
+        let awaited = self.watchdog.pipe().take();
+        let Some(pipe) = awaited.and_then(|pipe| pipe.open().ok()) else {
+            let thread = procfs::describe(tid);
+            let text = format!("{thread} waits for a named pipe that the simulator cannot open");
+            self.termination.get_or_insert(MachineEvent::Unsupported(text));
+            return self.signal(tid, Signal::SIGKILL).map(|()| Stop::Other);
+        };
+
+        ptrace::resume_to_syscall(tid, None)?;
+        if let Some(Event::Signal(number)) = self.next_stop(tid)? {
+            return Ok(self.on_signal(tid, number));
+        }
+
+        let Some(thread) = self.all.get_mut(&tid) else { return Ok(Stop::Other) };
+        thread.registers = ptrace::registers(tid)?;
+        thread.state = State::AtSyscall;
+        thread.result = None;
+        thread.progress.pipe = Some(pipe);
         Ok(Stop::Syscall)
     }
 

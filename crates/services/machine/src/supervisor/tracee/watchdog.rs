@@ -1,15 +1,17 @@
 //! Kills a thread that never returns to the supervisor, and reports why.
 //!
 //! Before that, the watchdog interrupts the thread a few times so that the supervisor can look for
-//! a spin loop. An interruption alone does not change the run.
+//! a spin loop. An interruption alone does not change the run. It also interrupts a thread that
+//! waits for the other end of a named pipe.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 
 use super::Tid;
+use super::named_pipe::AwaitedPipe;
 use super::procfs::{self, Activity, TICKS_PER_SECOND};
 use super::ptrace::{self, Event};
 use crate::supervisor::abi::{int, register};
@@ -31,6 +33,7 @@ pub(super) struct Watchdog {
     /// The step number in the upper half and the running thread in the lower, or 0 if disarmed.
     running: AtomicU64,
     verdict: Mutex<Option<MachineEvent>>,
+    pipe: Mutex<Option<AwaitedPipe>>,
 }
 
 impl Watchdog {
@@ -52,6 +55,11 @@ impl Watchdog {
     /// Why the watchdog killed a process, if it did.
     pub(super) fn take_verdict(&self) -> Option<MachineEvent> {
         self.verdict.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
+    /// The pipe that the running thread was waiting for, if that is why it was interrupted.
+    pub(super) fn pipe(&self) -> MutexGuard<'_, Option<AwaitedPipe>> {
+        self.pipe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn watch(&self) {
@@ -78,6 +86,11 @@ impl Watchdog {
             if let Some(verdict) = diagnose(tid, used, asleep) {
                 self.set_verdict(verdict);
                 self.signal(tid, Signal::SIGKILL);
+            } else if asleep > 0
+                && let Some(pipe) = AwaitedPipe::find(tid)
+            {
+                *self.pipe() = Some(pipe);
+                self.signal(tid, Signal::SIGSTOP);
             } else if has_run && checks.is_power_of_two() && asleep == 0 {
                 self.signal(tid, Signal::SIGSTOP);
             }
@@ -102,7 +115,7 @@ fn diagnose(tid: Tid, cpu_ticks: u64, asleep: u32) -> Option<MachineEvent> {
         return Some(MachineEvent::Spins(text));
     }
     (asleep >= ASLEEP_MAX).then(|| {
-        let call = procfs::current_syscall(tid).map(|call| format!("the system call {call}"));
+        let call = procfs::current_syscall(tid).map(|(call, _)| format!("the system call {call}"));
         let (thread, place) = (procfs::describe(tid), call.as_deref().unwrap_or("the kernel"));
         MachineEvent::Unsupported(format!(
             "{thread} is blocked in {place}, which cannot be simulated"

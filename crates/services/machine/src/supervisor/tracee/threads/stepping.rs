@@ -38,7 +38,7 @@ impl Threads {
         let event = loop {
             ptrace::single_step(tid)?;
             match self.wait_for(tid)? {
-                Some(INTERRUPT) => {}
+                Some(INTERRUPT) if self.watchdog.pipe().is_none() => {}
                 Some(Event::Seccomp) if self.watch_files(tid)? => {}
                 event => break event,
             }
