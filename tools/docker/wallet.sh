@@ -41,13 +41,18 @@ docker tag localhost/small-debian debian:13-slim
 
 cd wallet
 expect 0 system.toml init system.toml
-record
 
+# A check that is added after the visit would repeat the setup, which is slow under emulation.
 cat >>system.toml <<'END'
+
+[test]
+time = "500ms"
 
 [checks]
 charged-once = { exactly-once = "POST /charge", id = "id", sql = "select id from charges" }
 END
+
+record
 expect 1 ONCE-DUPLICATE sim system.toml --threads 1 --short-runs --faults lost-response --shrink 0
 expect 1 identical replay 1
 
