@@ -4,7 +4,7 @@ use splitbrain::load::{Both, Deployment, Limit, Load, Measure, Measures, Part};
 use splitbrain::workload::service::{Backend, Message, Request, Response, Service};
 use splitbrain::{Config, Context, ErrorCode, History, Judge, Node, NodeId, RequestId, Time, ms};
 use splitbrain_core::{Choices, Effect, Key, Operation, Outcome, ProcessId, Stamp, Validity};
-use splitbrain_sim::{Detail, Run, Variety, draw_deployed, run};
+use splitbrain_sim::{Detail, Run, Variety, draw_deployed};
 
 const fn read(id: u32) -> Request {
     Request::Read { id, key: 0 }
@@ -107,7 +107,7 @@ fn run(backends: u16, parameters: &[(&str, u64)]) -> (Run, Measures) {
     }
     let subject = splitbrain::subject::<Both<Backend, Eager>>("eager");
     let recipe = draw_deployed(&subject, &deployment, Variety::None, &Config::standard().calm(), 0);
-    let ran = run(&subject, &recipe.expect("it is valid"), Detail::Verdict);
+    let ran = splitbrain_sim::run(&subject, &recipe.expect("it is valid"), Detail::Verdict);
     let mut run = ran.expect("it can run");
     let measures = run.measures.take().expect("it has a deployment");
     (run, measures)

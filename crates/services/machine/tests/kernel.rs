@@ -205,7 +205,7 @@ impl Driver {
                     self.output += &String::from_utf8_lossy(&bytes);
                 }
                 MachineEvent::Ended(false, reason) | MachineEvent::Broken(reason) => {
-                    self.output += &reason
+                    self.output += &reason;
                 }
                 MachineEvent::Segment { segment, .. } => self.sent.push(segment),
                 _ => {}

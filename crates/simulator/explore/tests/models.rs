@@ -14,9 +14,7 @@ use splitbrain_algorithms::single_copy::SingleCopy;
 use splitbrain_algorithms::two_phase_commit::TwoPhaseCommit;
 use splitbrain_core::workload::lin_kv::{LinKv, Request};
 use splitbrain_core::{Data, Node, NodeId, ms};
-use splitbrain_explore::{
-    Bounds, Budget, Clocks, Model, Order, Plan, Property, Shareable, Timers, View,
-};
+use splitbrain_explore::{Bounds, Budget, Clocks, Model, Order, Property, Shareable, Timers, View};
 
 const fn write(node: u16, value: u64) -> (NodeId, Request) {
     (NodeId(node - 1), Request::Write { key: 0, value })
