@@ -13,7 +13,7 @@ use std::cell::RefCell;
 
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::recipe::fault::{FaultKind, Probe, Recipe};
+use splitbrain_stack_model::recipe::fault::{FaultKind, Probe, Recipe, Trigger};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{RaceRun, Suspect};
 use splitbrain_stack_model::time::{MS, SECOND};
@@ -27,7 +27,7 @@ use splitbrain_term::text::listed;
 
 use crate::evidence::experiments::{Lab, explain_failures, observe, races};
 use crate::evidence::findings::{accepted, accepted_at};
-use crate::evidence::obligations::Subject;
+use crate::evidence::obligations::{Subject, last_request, mistimed};
 use crate::report::{Summary, Verdict};
 use crate::search::culprits;
 use saved_run::SavedRun;
@@ -39,6 +39,8 @@ const STRETCH: u64 = 4;
 /// No fault is stretched beyond the longest outage of the search.
 const FAULT_MAX: u64 = 150 * SECOND;
 const OTHER_SEEDS: u64 = 3;
+/// The clients' time is divided into this many parts, and a fault is tried between them.
+const MOMENTS: u64 = 4;
 
 /// Like [`repeat`], but also looks for the calls that another splitbrain named differently.
 pub(crate) fn repeat_saved(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
@@ -133,13 +135,21 @@ fn widen<'a>(
     }
     // The fix may have changed which calls the services make.
     baseline::expect(system, &calm.record, &mut wide);
-    let (mut tried, mut has_fired) = (vec![AS_SAVED, "without faults"], false);
-    let mut doubtful = summary.should_stop().then_some(calm);
-    if saved.request_limits.is_empty() {
-        has_fired = exact.fired.is_superset(&saved.fired);
+    let mut variants = variants(system, &exact, &wide);
+    let mistiming = mistimed(system, &exact);
+    if mistiming.is_some() && original.verdict["verdict"] != "unknown" {
+        variants.extend(within_requests(system, &wide, &calm));
     }
+
+    let has_all_faults = |result: &RunResult| {
+        let has_any = saved.faults.is_empty() || !result.fired.is_empty();
+        has_any && result.fired.is_superset(&saved.fired) && mistimed(system, result).is_none()
+    };
+    let mut has_fired = saved.request_limits.is_empty() && has_all_faults(&exact);
+    let mut tried = vec![AS_SAVED, "without faults"];
+    let mut doubtful = summary.should_stop().then_some(calm);
     summary.add_replayed(&exact);
-    for (how, recipe) in variants(system, &exact, &wide) {
+    for (how, recipe) in variants {
         if doubtful.is_some() {
             break;
         }
@@ -152,15 +162,16 @@ fn widen<'a>(
         if how == AS_SAVED {
             continue;
         }
-        has_fired |= result.fired.is_superset(&saved.fired);
+        has_fired |= has_all_faults(&result);
         doubtful = summary.add(&result).then_some(result);
         tried.push(how);
     }
     tried.dedup();
     let mut verdict = summary.replay_verdict(saved, original.check());
     if !has_fired && doubtful.is_none() {
-        verdict.obligations.doubt(Subject::AnyFault, Summary::not_injected(saved));
-        verdict.stale = Some(missing_fault(&exact));
+        let why = mistiming.clone().unwrap_or_else(|| Summary::not_injected(saved));
+        verdict.obligations.doubt(Subject::AnyFault, why);
+        verdict.stale = Some(mistiming.unwrap_or_else(|| missing_fault(&exact)));
     }
     verdict.rows.insert(0, ("replayed", listed(&tried)));
     doubtful
@@ -300,6 +311,31 @@ fn variants(system: &System, exact: &RunResult, wide: &Recipe) -> Vec<(&'static 
         ("with different timing", recipe)
     }));
     all
+}
+
+/// After any change, the clients may be faster or slower, so that a fixed time misses them.
+fn within_requests(
+    system: &System,
+    wide: &Recipe,
+    calm: &RunResult,
+) -> Vec<(&'static str, Recipe)> {
+    let active_ms = last_request(system, &calm.record).saturating_sub(calm.record.begin) / MS;
+    let times = wide.faults.iter().filter_map(|fault| match fault.trigger {
+        Trigger::AtMs(time) => Some(time),
+        _ => None,
+    });
+    let latest = times.max().unwrap_or(0).max(1);
+
+    let moved = (1..MOMENTS).map(|moment| {
+        let mut recipe = wide.clone();
+        for fault in &mut recipe.faults {
+            if let Trigger::AtMs(time) = &mut fault.trigger {
+                *time = *time * active_ms / latest * moment / MOMENTS;
+            }
+        }
+        ("with the faults at other times", recipe)
+    });
+    moved.collect()
 }
 
 /// After any change, another member of a cluster may be the leader.

@@ -11,7 +11,7 @@ mod injections;
 use std::collections::BTreeMap;
 
 pub(crate) use evidence::Evidence;
-pub(crate) use injections::Injections;
+pub(crate) use injections::{Injections, last_request, mistimed};
 use splitbrain_core::Validity;
 use splitbrain_stack_model::ids::{CheckId, ProgramId};
 use splitbrain_stack_model::recipe::fault::FaultKind;

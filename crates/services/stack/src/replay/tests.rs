@@ -6,7 +6,7 @@ use serde_json::json;
 use splitbrain_core::Validity;
 use splitbrain_machine::SavedBy;
 use splitbrain_stack_model::config::parse;
-use splitbrain_stack_model::recipe::fault::{Expected, Recipe};
+use splitbrain_stack_model::recipe::fault::{Expected, FaultKind, Recipe};
 use splitbrain_stack_run::run::{Mode, SetupResult};
 
 use super::saved_run::SavedRun;
@@ -85,4 +85,26 @@ fn a_fault_only_moves_to_a_call_that_may_have_been_renamed() {
         let (validity, said) = replay(&saved, false);
         assert_eq!(validity, Validity::Unknown, "{said}");
     }
+}
+
+#[test]
+fn a_fault_that_misses_the_requests_proves_nothing() {
+    let mut late = saved(Recipe::VERSION, CHARGE);
+    let crash = json!({
+        "kind": "crash", "whom": { "machine": "app" }, "lasts_ms": 100, "when": { "at_ms": 100 },
+    });
+    late.recipe.faults = vec![serde_json::from_value(crash).expect("the fault is valid")];
+    assert_eq!(replay(&late, true).0, Validity::Valid);
+
+    late.recipe.faults[0].kind = FaultKind::DiskFull;
+    let (validity, said) = replay(&late, true);
+    assert_eq!(validity, Validity::Unknown, "{said}");
+    assert!(said.contains("had no effect"), "{said}");
+}
+
+#[test]
+fn a_recipe_that_lists_no_hits_still_needs_a_fault() {
+    let mut unlisted = saved(8, "app → db: bytes");
+    unlisted.recipe.fired.clear();
+    assert_eq!(replay(&unlisted, true).0, Validity::Unknown);
 }

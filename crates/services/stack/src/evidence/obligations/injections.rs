@@ -5,12 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_machine::wire::PowerCutLimit;
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::{FaultId, HostId};
-use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget};
+use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Trigger};
 use splitbrain_stack_model::time::{MS, duration};
 use splitbrain_stack_run::record::{EntryKind, FaultEffect, Record};
-use splitbrain_stack_run::run::RunResult;
+use splitbrain_stack_run::run::{RunResult, Warning};
 
 use super::{Obligations, Subject};
 use crate::options::injection::{describe, groups};
@@ -32,7 +33,8 @@ impl Injections {
         Self { faults: faults.to_vec(), ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, system: &System, RunResult { recipe, record, .. }: &RunResult) {
+    pub(crate) fn add(&mut self, system: &System, result: &RunResult) {
+        let RunResult { recipe, record, .. } = result;
         if self.faults.is_empty() {
             return;
         }
@@ -41,6 +43,7 @@ impl Injections {
         let misses = Vec::from_iter(recipe.faults().filter_map(|(id, fault)| {
             let why = miss(system, record, id, fault)
                 .or_else(|| self.no_effect(system, fault))
+                .or_else(|| kept_writes(system, result, fault))
                 .or_else(|| unnoticed(system, record, id, fault))?;
             Some(format!("the fault '{}' {why}", describe(fault)))
         }));
@@ -93,14 +96,53 @@ fn miss(system: &System, record: &Record, id: FaultId, fault: &Fault) -> Option<
             "hit only {count} of {wanted} machines, because the rest were already down or paused"
         ));
     }
+    lateness(system, record, start)
+}
+
+/// Why one of a run's faults with a fixed time has tested nothing, if that is the case.
+pub(crate) fn mistimed(system: &System, result: &RunResult) -> Option<String> {
+    let RunResult { recipe, record, .. } = result;
+    let mut timed = recipe.faults().filter(|(_, fault)| matches!(fault.trigger, Trigger::AtMs(_)));
+
+    // A long run sets its own pace, and a cluster's members may be silent until they need to talk.
+    timed.find_map(|(id, fault)| {
+        let (start, _) = hit(record, id).filter(|_| !recipe.is_long() && !recipe.awaits_cluster)?;
+        let why =
+            lateness(system, record, start).or_else(|| unnoticed(system, record, id, fault))?;
+        Some(format!("the fault '{}' {why}", describe(fault)))
+    })
+}
+
+/// When the clients' last call ended.
+pub(crate) fn last_request(system: &System, record: &Record) -> u64 {
     let calls = record.calls.iter().filter(|it| system.role(it.from) == Role::Client);
-    let last = calls.map(|it| it.ended.unwrap_or(it.sent)).max().unwrap_or(record.begin);
+    calls.map(|it| it.ended.unwrap_or(it.sent)).max().unwrap_or(record.begin)
+}
+
+fn lateness(system: &System, record: &Record, start: u64) -> Option<String> {
+    let last = last_request(system, record);
     (last < start).then(|| {
         format!(
             "started {} after the last request. Lower at=, or make the clients run in a loop",
             duration(start - last)
         )
     })
+}
+
+/// Why a power cut was no more than a crash, although its target has written to files.
+fn kept_writes(system: &System, result: &RunResult, fault: &Fault) -> Option<String> {
+    let [targets, _] = groups(system, fault);
+    let has_kept = |host: &HostId| {
+        let warning = Warning::WritesKept(system.hosts[*host].program, PowerCutLimit::OutsideDisk);
+        !system.program(*host).has_disk && result.warnings.contains_key(&warning)
+    };
+    let host = targets.into_iter().find(has_kept).filter(|_| fault.kind == FaultKind::PowerCut)?;
+
+    let remedy = match system.program(host).container {
+        Some(_) => "Mount them, and list power-cut in its `survives`",
+        None => "Keep them in {data}",
+    };
+    Some(format!("could not lose the writes of {}. {remedy}", system.name(host)))
 }
 
 /// When a fault started, and what it did.
