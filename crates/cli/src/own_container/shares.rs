@@ -10,25 +10,14 @@ use std::{env, fs};
 use anyhow::{Result, ensure};
 use serde_json::Value;
 use splitbrain_images::resolve_compose;
-use splitbrain_stack_model::config::{Outline, machine_name, read_limited};
+use splitbrain_stack_model::config::{Outline, is_never_mounted, machine_name, read_limited};
 
 use super::job::Job;
 
 /// The keys of a resolved Compose file whose values can be paths on this computer.
 const PATH_KEYS: [&str; 5] = ["context", "device", "dockerfile", "file", "source"];
-/// The simulator never mounts these, or anything inside the first three.
-const SIMULATED: [&str; 10] = [
-    "/dev",
-    "/proc",
-    "/sys",
-    "/",
-    "/run",
-    "/var/run",
-    "/etc/hosts",
-    "/etc/localtime",
-    "/etc/resolv.conf",
-    "/etc/timezone",
-];
+/// The engine gives the container its own version of these.
+const NETWORK_FILES: [&str; 2] = ["/etc/hosts", "/etc/resolv.conf"];
 /// The container needs its own version of these, and of the directories above them.
 const RESERVED: [&str; 10] = [
     "/bin",
@@ -206,10 +195,7 @@ pub(super) fn bind_option(source: &Path, target: &Path) -> String {
 
 /// The real path of something that exists, unless the simulator has no use for it.
 fn source_of(path: &Path) -> Option<PathBuf> {
-    let is_simulated = SIMULATED.map(Path::new).contains(&path)
-        || SIMULATED[..3].iter().any(|directory| path.starts_with(directory))
-        || path.extension().is_some_and(|extension| extension == "sock");
-
+    let is_simulated = is_never_mounted(path) || NETWORK_FILES.map(Path::new).contains(&path);
     fs::canonicalize(path).ok().filter(|_| !is_simulated)
 }
 

@@ -108,6 +108,7 @@ pub struct Build {
 pub struct Port {
     pub target: u16,
     /// A port of the host, or a range to choose from.
+    #[serde(deserialize_with = "number_or_text")]
     pub published: Option<String>,
     pub protocol: String,
 }
@@ -286,6 +287,10 @@ impl Build {
 }
 
 impl Service {
+    pub fn copies(&self) -> u16 {
+        self.deploy.replicas.or(self.scale).unwrap_or(1)
+    }
+
     /// The TCP ports that it publishes, followed by those that it only exposes.
     pub fn tcp_ports(&self) -> Vec<u16> {
         let published = self.ports.iter().filter(|port| port.protocol != "udp");
@@ -317,6 +322,13 @@ fn file_mode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, 
     Ok(match Value::deserialize(deserializer)? {
         Value::String(text) => u32::from_str_radix(&text, 8).ok(),
         number => number.as_u64().and_then(|mode| mode.try_into().ok()),
+    })
+}
+
+fn number_or_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    Ok(match Value::deserialize(deserializer)? {
+        Value::String(text) => Some(text),
+        number => number.as_u64().map(|number| number.to_string()),
     })
 }
 

@@ -67,7 +67,7 @@ impl Records {
             b"GNU.sparse.name" => self.path = path(),
             b"linkpath" => self.link_target = path(),
             b"mtime" => {
-                self.modified_seconds = text.split('.').next().and_then(|it| it.parse().ok())
+                self.modified_seconds = text.split('.').next().and_then(|it| it.parse().ok());
             }
             b"GNU.sparse.major" => self.is_map_in_contents = text == "1",
             b"GNU.sparse.size" | b"GNU.sparse.realsize" => {

@@ -28,6 +28,7 @@ pub struct FileChange {
 #[derive(Serialize, Deserialize, Clone, PartialEq, Eq)]
 pub enum FileContents {
     Text(String),
+    EmptyDirectory,
     /// A large or binary file.
     Other {
         bytes: u64,

@@ -149,7 +149,7 @@ impl Supervisor {
                 self.kernel.metadata.apply(&notices);
                 self.kernel.generation += 1;
             }
-            What::Install(program) => self.program = Some(program),
+            What::Install(program) => self.program = Some(*program),
             What::NeighborListens(port) => {
                 let now = self.kernel.clock.now;
                 self.kernel.startup.iter_mut().for_each(|startup| startup.on_listen(port, now));

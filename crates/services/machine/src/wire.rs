@@ -141,7 +141,7 @@ pub enum What {
     ReportSqliteChanges,
     /// Other machines have used the shared storage. The next `Run` retries the blocked calls.
     Notify(Vec<Notice>),
-    Install(Program),
+    Install(Box<Program>),
     /// A machine that shares its ports listens on this one, which counts towards its readiness.
     NeighborListens(u16),
     /// Copy the disk into this new directory.

@@ -68,6 +68,7 @@ pub use login::Login;
 pub use model::{
     Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
 };
+pub use mounts::is_never_mounted;
 pub use networks::{Attachment, Namespace, Standing};
 pub use outline::Outline;
 pub use outside::ensure_no_outside_servers;

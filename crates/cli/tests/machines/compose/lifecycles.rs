@@ -215,3 +215,20 @@ fn the_stop_signal_needs_a_handler_or_init() {
     let trapping = "worker: { image: box, command: [sh, -c, 'trap \"touch /site/late; exit\" USR1; sleep 100000 & wait'], volumes: ['site:/site'], stop_signal: '10' }";
     project("trapping", &[web, trapping], &system).sim("", 0, &[]);
 }
+
+#[test]
+fn a_service_that_takes_no_part_in_the_runs_is_named() {
+    let quits = "worker: { image: box, command: echo usage }";
+    let stuck = "api: { image: box, command: sleep 1000, ports: ['8000:8000'], restart: always }";
+    let lines = ["worker, which exited during the setup", "api never listened on port 8000"];
+    project("absent", &[WEB, quits, stuck], VISITOR).sim("", 0, &lines);
+
+    let filler = "filler: { image: box, command: wget -qO- web/passwd, depends_on: [web] }";
+    project("filler", &[WEB, filler], READER).sim("", 1, &["filler only ran during the setup"]);
+}
+
+#[test]
+fn a_task_that_sleeps_first_still_runs_to_its_end() {
+    let failing = "init: { image: box, command: [sh, -c, 'sleep 30; exit 1'] }";
+    project("sleeper", &[WEB, failing], VISITOR).sim("", 1, &["PROTO-EXIT", "init"]);
+}

@@ -58,7 +58,8 @@ fn a_power_cut_stops_all_sharers_and_loses_only_what_was_not_synced() {
 clients.visitor.requests = [{ post = "{app}/cgi-bin/upload?{unique}", name = "upload" }]
 checks.kept = { at-least-once = "upload", in = "files", run = "cat /served/*.txt" }
 "#;
-    let power_cut = "sim system.toml --threads 1 --runs 3 --shrink 2 --inject at=1 for=1 power-cut app";
+    let power_cut =
+        "sim system.toml --threads 1 --runs 3 --shrink 2 --inject at=1 for=1 power-cut app";
 
     for (name, source) in [("volume", "data"), ("directory", "./old")] {
         let project = two_services(&format!("power-{name}"), source, "", system);
@@ -101,7 +102,8 @@ fn trials_find_a_lost_update_between_instances_unless_a_lock_prevents_it() {
     let in_table = ["RACE-DATA", "the table totals ends up with different rows"];
 
     python_service("file", count).run(RACES, 1, &in_file);
-    python_service("locked_file", count).run(RACES, 0, &["passed"]);
+    let text = python_service("locked_file", count).run(RACES, 0, &["passed"]);
+    assert!(!text.contains("races in the files"), "{text}");
     python_service("sqlite", count).run(RACES, 1, &in_table);
     python_service("locked_sqlite", count).run(RACES, 0, &["passed"]);
 }
@@ -176,6 +178,127 @@ services:
     project.write("data/page.txt", "common");
     project.write("own.txt", "own");
     project.write("one.txt", "early");
+
+    project.sim(CALM, 0, &["passed"]);
+}
+
+#[test]
+fn a_bind_mount_for_data_loses_unsynced_writes_even_with_one_user() {
+    let compose = r#"
+services:
+  app:
+    image: box
+    command: httpd -f -h /site
+    expose: ["80"]
+    volumes: ["./site:/site:ro", "./data:/data"]
+"#;
+    let system = r#"
+clients.visitor.requests = [{ post = "{app}/cgi-bin/upload?{unique}", name = "upload" }]
+checks.kept = { at-least-once = "upload", run = "curl -s {app}/cgi-bin/all" }
+"#;
+    let power_cut =
+        "sim system.toml --threads 1 --runs 3 --shrink 0 --inject at=1 for=1 power-cut app";
+    let requested = "machines.app.survives = ['power-cut']";
+
+    for (file, setting, status, text) in [
+        (".gitkeep", "", 1, "ONCE-LOST"),
+        ("old.txt", requested, 1, "ONCE-LOST"),
+        ("old.txt", "", 2, "could not lose"),
+    ] {
+        let project = Project::new("one-user", compose, &["app"], &format!("{setting}{system}"));
+        project.write(&format!("data/{file}"), "");
+        script(&project, "upload", "echo $QUERY_STRING > /data/$QUERY_STRING.txt");
+        project.write("site/cgi-bin/all", "#!/bin/sh\nprintf '\\r\\n'; cat /data/*.txt");
+
+        project.run(power_cut, status, &[text]);
+    }
+}
+
+#[test]
+fn a_volume_inside_a_tmpfs_and_a_config_from_a_shared_file_are_up_to_date() {
+    let compose = r#"
+services:
+  fill:
+    image: box
+    command: sh -c "echo new > /conf/app.conf && echo hi > /data/page"
+    volumes: ["./conf:/conf", "data:/data"]
+  app:
+    image: box
+    command: sh -c "grep -q new /setting && exec httpd -f -h /tmp/www"
+    expose: ["80"]
+    depends_on: { fill: { condition: service_completed_successfully } }
+    tmpfs: [/tmp]
+    volumes: ["data:/tmp/www"]
+    configs: [setting]
+configs: { setting: { file: ./conf/app.conf } }
+volumes: { data: }
+"#;
+    let system = r#"clients.visitor.requests = [{ get = "{app}/page", expect = 200 }]"#;
+    let project = Project::new("tmpfs-and-config", compose, &["app", "fill"], system);
+    project.write("conf/app.conf", "stale");
+
+    project.sim(CALM, 0, &["passed"]);
+}
+
+/// `app` runs a script for each request, and two instances of `worker` run another every second.
+fn with_workers(name: &str, request: &str, work: &str) -> Project {
+    let compose = r#"
+services:
+  app:
+    image: box
+    command: httpd -f -h /site
+    expose: ["80"]
+    restart: always
+    volumes: ["./site:/site:ro", "data:/data"]
+  worker:
+    image: box
+    command: sh -c "mkdir -p /data/new; cd /data; while sleep 1; do . /site/work; done"
+    restart: always
+    scale: 2
+    volumes: ["./site:/site:ro", "data:/data"]
+volumes: { data: }
+"#;
+    let system = r#"
+races.days = false
+clients.visitor.requests = [{ post = "{app}/cgi-bin/order?{unique}" }]
+"#;
+    let project = Project::new(name, compose, &["app", "worker"], system);
+    script(&project, "order", &format!("cd /data; {request}"));
+    project.write("site/work", work);
+    project
+}
+
+#[test]
+fn workers_that_poll_a_directory_must_claim_its_files() {
+    let order = "echo $QUERY_STRING > $$.part && mv $$.part new/$$";
+    let ship = "read id < $job && echo $id >> shipped.txt && rm $job";
+    let each = |work: &str| format!("for job in new/*; do [ -e $job ] && {work}; done");
+    let claim = format!("mv $job $HOSTNAME && job=$HOSTNAME && {ship}");
+
+    with_workers("unclaimed", order, &each(ship)).run(RACES, 1, &["two instances pick up"]);
+    with_workers("claimed", order, &each(&claim)).run(RACES, 0, &["passed"]);
+}
+
+#[test]
+fn a_time_in_a_line_does_not_hide_its_other_words() {
+    let number = "n=$(cat invoices.csv | wc -l); echo $n,$QUERY_STRING,$(date +%T) >> invoices.csv";
+    with_workers("invoices", number, ":").run(RACES, 1, &["RACE-DATA"]);
+}
+
+#[test]
+fn a_mounted_file_stays_writable_in_a_read_only_container() {
+    let compose = r#"
+services:
+  app:
+    image: box
+    command: sh -c "echo 1 > /app.db && ! touch /other && exec httpd -f -h /etc"
+    expose: ["80"]
+    read_only: true
+    volumes: ["./app.db:/app.db"]
+"#;
+    let system = r#"clients.visitor.requests = [{ get = "{app}/passwd" }]"#;
+    let project = Project::new("writable-file", compose, &["app"], system);
+    project.write("app.db", "");
 
     project.sim(CALM, 0, &["passed"]);
 }

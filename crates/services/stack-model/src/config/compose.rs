@@ -77,18 +77,17 @@ impl Images {
     ) -> Parsed<Vec<ComposeService>> {
         let mut project = self.project(key)?;
         pre_start::add_tasks(&mut project, &|name, service| {
-            !is_replaced(&machine_name(name))
-                && service.deploy.replicas.or(service.scale) != Some(0)
+            !is_replaced(&machine_name(name)) && service.copies() > 0
         });
 
-        note_differences(&project, machines, is_replaced, differences);
+        note_differences(self.directory(), &project, machines, is_replaced, differences);
 
         let mut services = Vec::new();
         for (original, service) in &project.services {
             let name = machine_name(original);
             let attachment = Attachment::of_service(&project, original);
             self.attachments.borrow_mut().insert(name.clone(), attachment.clone());
-            let copies = service.deploy.replicas.or(service.scale).unwrap_or(1);
+            let copies = service.copies();
             if is_replaced(&name) || copies == 0 || service.provider.is_some() {
                 continue;
             }
@@ -238,6 +237,7 @@ pub fn machine_name(service: &str) -> String {
 
 /// Records Compose's warnings, and the keys that are not simulated.
 fn note_differences(
+    root: &Path,
     project: &Project,
     machines: &Fields<'_>,
     is_replaced: &dyn Fn(&str) -> bool,
@@ -254,7 +254,7 @@ fn note_differences(
     let mut names = Vec::new();
     for (original, service) in &project.services {
         let name = machine_name(original);
-        if !is_replaced(&name) && service.deploy.replicas.or(service.scale) != Some(0) {
+        if !is_replaced(&name) && service.copies() > 0 {
             names.push(original.as_str());
         }
 
@@ -267,6 +267,15 @@ fn note_differences(
         }
     }
     compose_keys::check(&document, &names, differences);
+
+    let containers = Vec::from_iter(names.iter().map(|name| &project.services[*name]));
+    for (original, service) in &project.services {
+        let name = machine_name(original);
+        let has_command = machines.table(&name).is_ok_and(|keys| keys.get("run").is_some());
+        if is_replaced(&name) && has_command {
+            mounts::note_unshared(root, original, service, &containers, differences);
+        }
+    }
 }
 
 /// A secret goes into the engine's environment, where a proxy would apply to the engine too.

@@ -69,6 +69,7 @@ impl fmt::Debug for Container {
         let process = (
             &self.confinement,
             &self.stop_signal,
+            self.has_init(),
             self.grace_period,
             &self.health_check,
             &self.hooks,

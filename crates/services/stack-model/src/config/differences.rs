@@ -17,6 +17,8 @@ pub struct Differences {
     ignored: Vec<String>,
     /// What may be a mistake in the file, but has the same effect as in Docker.
     pub warnings: Vec<String>,
+    /// What is left out on purpose, so that a run is the same on every computer.
+    pub(super) gaps: BTreeSet<String>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -13,6 +13,7 @@ use super::differences::Differences;
 const SIMULATED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resolv.conf"];
 /// These describe the user's computer, and the machine would no longer be the same everywhere.
 const HOST_SETTINGS: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
+const TIME_ZONE: &str = "your computer's time zone, which is never mounted. Set TZ instead";
 /// A file's name has at most 255 bytes.
 const NAME_LETTERS_MAX: usize = 40;
 
@@ -34,6 +35,10 @@ pub(super) fn of_service(
 
     let service = &project.services[name];
     for volume in &service.volumes {
+        if volume.source.as_deref().is_some_and(|path| HOST_SETTINGS.contains(&path)) {
+            differences.gaps.insert(TIME_ZONE.into());
+        }
+
         match mount(root, project, name, volume) {
             Ok(mount) => mounts.extend(mount),
             Err(why) => differences.add(name, &format!("volumes:{}", volume.target), why),
@@ -92,6 +97,39 @@ pub(super) fn name_of_bound(root: &Path, path: &Path) -> String {
 /// Docker would create a missing directory, which is usually meant for data. So is an empty one.
 pub(super) fn is_missing(path: &Path) -> bool {
     !path.exists() || path.read_dir().is_ok_and(|mut entries| entries.next().is_none())
+}
+
+/// Whether a path of the host is out of every container's reach.
+pub fn is_never_mounted(path: &Path) -> bool {
+    let mut exact = ["/", "/run", "/var/run"].iter().chain(&HOST_SETTINGS);
+
+    exact.any(|other| path == Path::new(other))
+        || SIMULATED[..3].iter().any(|directory| path.starts_with(directory))
+        || path.extension().is_some_and(|extension| extension == "sock")
+}
+
+/// Reports the storage that a service would share, if a host program had not taken its place.
+pub(super) fn note_unshared(
+    root: &Path,
+    name: &str,
+    service: &Service,
+    containers: &[&Service],
+    differences: &mut Differences,
+) {
+    for own in &service.volumes {
+        // The project itself is only mounted for its code.
+        let source = own.source.as_ref().filter(|source| !root.starts_with(source));
+        let is_shared = |other: &Volume| {
+            source.is_some()
+                && other.source.as_ref() == source
+                && !(own.read_only && other.read_only)
+        };
+
+        if containers.iter().flat_map(|other| &other.volumes).any(is_shared) {
+            let why = "a host program cannot share storage with a container";
+            differences.add(name, &format!("volumes:{}", own.target), why);
+        }
+    }
 }
 
 fn is_simulated(path: &Path) -> bool {
@@ -160,9 +198,7 @@ fn named(
 fn bound(root: &Path, path: &Path) -> Result<Source, &'static str> {
     const NEVER: &str = "no socket or device is ever mounted";
 
-    let is_system = ["/", "/run", "/var/run"].map(Path::new).contains(&path)
-        || SIMULATED[..3].iter().any(|directory| path.starts_with(directory));
-    if is_system || path.extension().is_some_and(|extension| extension == "sock") {
+    if is_never_mounted(path) {
         return Err(NEVER);
     }
 

@@ -66,6 +66,10 @@ impl Outline {
             self.paths.push(text.into());
         }
 
+        if matches!(keys, ["stubs", ..] | ["clients", _, "requests", ..]) {
+            return;
+        }
+
         // A command may run a script from a neighboring directory.
         let words = text.split([' ', '\n', '=', '"', '\'']);
         self.paths.extend(words.filter(|word| word.starts_with("../")).map(PathBuf::from));
@@ -94,7 +98,8 @@ mod tests {
     #[test]
     fn the_paths_of_this_computer_are_found() {
         let text = "machines.db = { dump = '/dumps/a.sql', sqlite = '/data/app.db' }\n\
-                    setup.seed = 'sh ../seed.sh /etc'";
+                    setup.seed = 'sh ../seed.sh /etc'\n\
+                    clients.c.requests = [{ get = '{web}/?name=../../etc' }]";
 
         assert_eq!(Outline::of(text).paths, ["/dumps/a.sql", "../seed.sh"].map(PathBuf::from));
     }

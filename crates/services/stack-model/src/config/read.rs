@@ -214,6 +214,7 @@ fn system(file: Fields<'_>, images: &Images) -> Parsed<System> {
 
     let ignored_keys = test.read("ignore-keys", Entry::texts)?.unwrap_or_default();
     system.gaps.extend(system.differences.ignore(ignored_keys));
+    system.gaps.extend(system.differences.gaps.iter().cloned());
     finish(system, &file)
 }
 

@@ -3,6 +3,7 @@
 //! Any other mount stays on its own machine, where it costs less.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::DirEntry;
 use std::path::{Path, PathBuf};
 
 use splitbrain_machine::container::{Initial, Mount, Source, VOLUMES};
@@ -38,6 +39,8 @@ struct Users {
     views: BTreeSet<Option<PathBuf>>,
     /// Only a store can be mounted in part.
     has_subpath: bool,
+    /// Only a store lets a bind mount lose its unsynced writes.
+    holds_data: bool,
     contents: Option<Contents>,
 }
 
@@ -175,6 +178,7 @@ impl Users {
     fn add(&mut self, program: &Program, mount: &Mount, used: Use) {
         self.hosts.extend(program.hosts.iter().map(|host| host.0));
         self.is_written |= !mount.is_read_only;
+        self.holds_data |= !mount.is_read_only && holds_data(program, &used.contents);
         self.has_subpath |= matches!(mount.source, Source::Shared { .. });
 
         if !matches!(mount.source, Source::File(_)) {
@@ -191,7 +195,7 @@ impl Users {
     fn is_shared(&self) -> bool {
         let has_several_users = self.hosts.len() > 1 || self.views.len() > 1;
         let is_volume = matches!(self.contents, Some(Contents::Volume(_)));
-        self.has_subpath || has_several_users && (self.is_written || is_volume)
+        self.has_subpath || self.holds_data || has_several_users && (self.is_written || is_volume)
     }
 }
 
@@ -242,7 +246,25 @@ fn move_to_stores(program: &mut Program, sources: &Sources, stores: &BTreeMap<Or
     }
 }
 
-/// The source of a bind mount. Secrets, dumps and splitbrain's own view of the project have none.
+/// Whether a writable bind mount needs a store, even if it has only one user. Git cannot keep an
+/// empty directory, so one that is meant for data usually has a hidden file.
+fn holds_data(program: &Program, contents: &Contents) -> bool {
+    let is_requested = program.lists_faults && program.survives.contains(&FaultKind::PowerCut);
+    let is_hidden = |entry: DirEntry| entry.file_name().as_encoded_bytes().starts_with(b".");
+
+    match contents {
+        Contents::Directory(path) => {
+            is_requested || path.read_dir().is_ok_and(|entries| entries.flatten().all(is_hidden))
+        }
+        // A single file is otherwise copied into the root, which may be read-only.
+        Contents::File(_) => {
+            is_requested || program.containers().any(|it| it.confinement.read_only.is_some())
+        }
+        Contents::Volume(_) => false,
+    }
+}
+
+/// The source of a bind mount. Dumps and splitbrain's own view of the project have none.
 fn bound_path<'a>(container: &Container, mount: &'a Mount) -> Option<&'a Path> {
     let is_declared = declares(container, &mount.target);
     match &mount.source {
@@ -253,7 +275,8 @@ fn bound_path<'a>(container: &Container, mount: &'a Mount) -> Option<&'a Path> {
             let is_own_view = mount.target == Path::new(PROJECT) && !is_declared;
             (!is_own_view && !path.starts_with(&container.image.stable_path)).then_some(path)
         }
-        Source::File(path) => (is_declared || !mount.is_read_only).then_some(path),
+        // Compose also mounts the file of a secret or a config.
+        Source::File(path) => container.definition.mounts.contains(mount).then_some(path),
         _ => None,
     }
 }

@@ -532,7 +532,7 @@ impl Backend for Simulated<'_> {
             variables.insert(0, ("PYTHONDONTWRITEBYTECODE".into(), String::new()));
         }
         let program = launch.into_program(&containers::roots(self.system, host));
-        self.ask(host, What::Install(program));
+        self.ask(host, What::Install(program.into()));
         self.run(host, Input::Boot { seed, stdin });
         self.report_shared_port(host);
         Ok(())

@@ -27,7 +27,7 @@ impl Finished {
 pub(super) fn run(setup: &Setup, mut launch: Launch, wall: u64) -> Option<Finished> {
     let (seed, stdin) = (launch.seed, std::mem::take(&mut launch.stdin));
     let mut machine = Machine::new(setup).ok()?;
-    machine.ask(&Order::from(What::Install(launch.into_program(&setup.roots))));
+    machine.ask(&Order::from(What::Install(launch.into_program(&setup.roots).into())));
     let (mut now, mut synced, mut input) = (0, 0, Input::Boot { seed, stdin });
     let mut stdout = Vec::new();
     while now < TIMEOUT {

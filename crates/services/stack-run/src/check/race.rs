@@ -229,7 +229,7 @@ impl Pattern {
                 ..self
             },
             Store::Files => Self {
-                fix: "hold a lock from the read to the write, and replace the file with a rename",
+                fix: "hold a lock such as flock from the read to the write, or claim a file by renaming it",
                 ..self
             },
         }

@@ -11,7 +11,7 @@ use crate::record::bare;
 use crate::record::snapshot::words;
 
 /// Stands for a time, or for a value that differs from trial to trial.
-pub(super) const MASKED: &str = "*";
+pub(crate) const MASKED: &str = "*";
 /// Generated IDs are replaced by their placeholders, between these two characters.
 pub(super) const ID_MARKS: [char; 2] = ['‹', '›'];
 /// The end of the path of a field that holds the change of a number.
@@ -217,6 +217,17 @@ impl Fact {
 
     pub(crate) fn is_row(&self) -> bool {
         self.subject.0 <= FactKind::Deleted
+    }
+
+    pub(crate) const fn is_file(&self) -> bool {
+        matches!(self.subject.0, FactKind::NewFile | FactKind::File)
+    }
+
+    /// Leaves out the fields of an earlier update, apart from the key column. Returns `None` if
+    /// nothing else has changed.
+    pub(crate) fn apart_from(mut self, earlier: &Self, key: &str) -> Option<Self> {
+        self.fields.retain(|field, _| field.0 == key || !earlier.fields.contains_key(field));
+        self.fields.keys().any(|(column, _)| column != key).then_some(self)
     }
 
     /// Whether it has a status such as `failed`, or a value in a field such as `last_error`.

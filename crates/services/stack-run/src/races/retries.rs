@@ -175,6 +175,7 @@ impl References {
         let mask = self.mask();
         let actual = mask.view(&trial.facts);
         let has_no_rows = !trial.facts.iter().any(Fact::is_row);
+        let has_no_data = has_no_rows && !trial.facts.iter().any(Fact::is_file);
         let differences = self.undisturbed().map(|reference| {
             let expected = mask.view(&reference.facts);
             let mut subjects = Vec::from_iter(differing(&actual, &expected));
@@ -186,6 +187,7 @@ impl References {
                     let is_missing = !actual.contains_key(subject);
                     is_missing && has_usual_rows && SideEffect::of(name).moves_money()
                 }
+                FactKind::NewFile | FactKind::File => has_no_data,
                 _ => has_no_rows && *kind <= FactKind::Deleted,
             });
             subjects.reverse();

@@ -55,7 +55,9 @@ pub fn run(
         run.clients.suspicions.clear();
     }
     run.checks.failures.iter_mut().for_each(|it| run.failovers.explain(&run.world, it));
-    run.checks.failures.iter_mut().for_each(|failure| supervisor::explain(&run.world, failure));
+    for failure in &mut run.checks.failures {
+        supervisor::explain(&run.world, failure, run.faults.status());
+    }
     run.world.attach_row_changes();
     let mut failures = run.checks.failures.into_iter();
     let World { system, hosts, origins, mut record, mut warnings, .. } = run.world;

@@ -58,7 +58,8 @@ pub(super) fn startup_error(world: &World<'_>, host: HostId, what: &str) -> Halt
     lines.extend(advice.map(|advice| format!("note: {advice}")));
     lines.extend(cause::denied(world.system, &world.record, host).map(|it| format!("note: {it}")));
     let differences = &world.system.differences;
-    lines.extend(differences.note().map(|note| format!("note: {note}")));
+    let difference = differences.note().filter(|_| world.container(host).is_some());
+    lines.extend(difference.map(|note| format!("note: {note}")));
     let warnings = differences.warnings.iter().chain(world.warnings.values());
     lines.extend(warnings.filter(|text| !text.is_empty()).map(|text| format!("warning: {text}")));
     let hint = match world.system.program(host).container {
@@ -135,6 +136,12 @@ fn container_hint(world: &World<'_>, host: HostId) -> Option<&'static str> {
         Some(
             "if this service is a task that should exit, set `once = true` for it under [machines].",
         )
+    } else if !world.is_setup && world.may_be_task(host) {
+        Some(
+            "the setup stopped this service while it was still running, and this is its second start. If it is a slow task, set `once = true` for it under [machines].",
+        )
+    } else if world.hosts[host].is_running && world.hosts[host].restarts == 0 {
+        Some("to leave out a Compose service, set it to false under [machines].")
     } else {
         Some(
             "to leave out a Compose service, set it to false under [machines]. To create its tables first, add a step under [setup].",

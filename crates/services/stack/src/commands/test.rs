@@ -209,12 +209,13 @@ pub fn halted<'a>(halt: Halt, system: &'a System, session: &Session) -> Result<V
 /// A program may only fail to start because one of its keys is not simulated. The test is then
 /// inconclusive, and the user's files are not to blame.
 fn unless_simulation_differs(error: anyhow::Error, system: &System) -> Result<Verdict<'_>> {
-    if system.differences.note().is_none() {
+    let message = format!("{error:#}");
+    if !system.differences.note().is_some_and(|note| message.contains(&note)) {
         return Err(error);
     }
 
-    write_err(&format!("error: {error:#}\n"))?;
-    Ok(Verdict::of_differences(system))
+    write_err(&format!("error: {message}\n"))?;
+    Ok(Verdict::of_differences(system, message.lines().next().unwrap_or_default()))
 }
 
 /// Saves a run for each finding, and returns the directory of the first.

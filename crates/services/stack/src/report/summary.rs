@@ -39,6 +39,8 @@ pub(crate) struct Summary<'a> {
     trials: Option<Trials>,
     /// What the time limit cut off.
     pub(crate) skipped: Vec<&'static str>,
+    /// The services that only ran during the setup.
+    left_out: BTreeSet<&'a str>,
     baseline: Validation,
     evidence: Evidence,
     totals: Totals,
@@ -103,6 +105,7 @@ impl<'a> Summary<'a> {
             injections: Injections::default(),
             trials: None,
             skipped: Vec::new(),
+            left_out: setup.left_out(system),
             baseline,
             evidence,
             totals,
@@ -325,6 +328,10 @@ impl<'a> Summary<'a> {
         }
         gaps.extend(self.trials.iter().flat_map(|it| it.not_tested.iter().cloned()));
         gaps.extend(self.system.gaps.iter().cloned());
+        if !self.left_out.is_empty() {
+            let names = listed(&Vec::from_iter(&self.left_out));
+            gaps.push(format!("{names}, which exited during the setup and took part in no run"));
+        }
         gaps.extend(self.skipped.iter().map(|it| format!("{it}, because --for ran out")));
         if !self.system.replication.replicas.is_empty()
             && self.coverage.total > 0

@@ -141,8 +141,9 @@ impl<'a> Verdict<'a> {
     }
 
     /// The verdict after an error, if the Compose file is not fully simulated.
-    pub(crate) fn of_differences(system: &'a System) -> Self {
+    pub(crate) fn of_differences(system: &'a System, error: &str) -> Self {
         let mut verdict = Self::new(system, false);
+        verdict.obligations.doubt(Subject::Test, error.into());
         verdict.obligations.require_same_meaning(&system.differences);
         verdict
     }

@@ -141,10 +141,7 @@ impl Roots {
     pub(crate) fn clear_temporary_mounts(&self) -> io::Result<()> {
         let mounts = self.current().into_iter().flat_map(|root| &root.mounts);
         for mount in mounts.filter(|mount| mount.source == Source::Temporary) {
-            for entry in fs::read_dir(&mount.target)? {
-                // This fails for the mount points inside it, which must stay.
-                _ = remove(&entry?.path());
-            }
+            clear(&mount.target, fs::metadata(&mount.target)?.dev())?;
         }
         Ok(())
     }
@@ -343,6 +340,24 @@ fn empty_directory(path: &Path) -> io::Result<PathBuf> {
         fs::create_dir(path)?;
     }
     Ok(path.into())
+}
+
+/// Removes everything on a device from a directory. What is mounted inside it keeps its files.
+fn clear(directory: &Path, device: u64) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
+        let path = entry?.path();
+        let file = fs::symlink_metadata(&path)?;
+        if file.dev() != device {
+            continue;
+        }
+
+        // A directory that leads to a mount point cannot be removed.
+        _ = match file.is_dir() {
+            true => clear(&path, device).and_then(|()| fs::remove_dir(&path)),
+            false => fs::remove_file(&path),
+        };
+    }
+    Ok(())
 }
 
 fn remove(path: &Path) -> io::Result<()> {

@@ -63,6 +63,12 @@ impl Files {
         let mut changes = Vec::new();
         for path in std::mem::take(&mut self.stale) {
             let Ok(place) = path.strip_prefix(ROOT) else { continue };
+            // A directory with files only counts through those.
+            let current = contents(&path);
+            if current.is_none() && path.is_dir() {
+                continue;
+            }
+
             let top = PathBuf::from_iter(place.iter().take(2));
             let is_old = self.groups.contains(&Path::new(ROOT).join(&top));
 
@@ -70,17 +76,21 @@ impl Files {
                 place: place.into(),
                 group: if is_old { top } else { place.iter().take(1).collect() },
                 original: self.originals[&path].clone(),
-                current: contents(&path),
+                current,
             });
         }
         changes
     }
 }
 
-/// Returns `None` for anything but a plain file. A SQLite database is compared by its rows.
+/// Returns `None` for anything but a plain file or an empty directory. A SQLite database is
+/// compared by its rows.
 fn contents(path: &Path) -> Option<FileContents> {
-    let file = fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file)?;
-    if sqlite::has_header(path) {
+    let file = fs::symlink_metadata(path).ok()?;
+    if file.is_dir() {
+        return fs::read_dir(path).ok()?.next().is_none().then_some(FileContents::EmptyDirectory);
+    }
+    if !file.is_file() || sqlite::has_header(path) {
         return None;
     }
 

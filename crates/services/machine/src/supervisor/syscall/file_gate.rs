@@ -88,9 +88,15 @@ impl FileGate {
 
     fn operation(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
         let (verb, argument) = match Sysno::new(size(call.number))? {
-            Sysno::read | Sysno::readv => return self.on_read(kernel, call),
+            Sysno::read | Sysno::readv | Sysno::splice => {
+                return self.on_read(kernel, call, call.args[0]);
+            }
+            Sysno::sendfile => return self.on_read(kernel, call, call.args[1]),
             Sysno::write | Sysno::writev => return self.on_write(kernel, call),
             Sysno::pwrite64 => return sqlite_commit(kernel, call),
+            Sysno::mkdirat => return new_directory(kernel, call, PathArg::At(1)),
+            #[cfg(target_arch = "x86_64")]
+            Sysno::mkdir => return new_directory(kernel, call, PathArg::Cwd(0)),
             Sysno::openat => (open_verb(call.args[2])?, PathArg::At(1)),
             Sysno::renameat | Sysno::renameat2 => (FileVerb::Replace, PathArg::At(3)),
             Sysno::unlinkat => (FileVerb::Remove, PathArg::At(1)),
@@ -107,8 +113,8 @@ impl FileGate {
         (is_data && !is_ignored(&entry.path)).then_some(FileOperation { verb, path: entry.path })
     }
 
-    fn on_read(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
-        let (file, path) = data_file(kernel, call)?;
+    fn on_read(&mut self, kernel: &Kernel, call: &Call, fd: u64) -> Option<FileOperation> {
+        let (file, path) = data_file(kernel, call, fd)?;
         if rustix::fs::tell(&file.fd).ok()? > 0 || is_ignored(&path) {
             return None;
         }
@@ -121,7 +127,8 @@ impl FileGate {
     }
 
     fn on_write(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
-        let (file, path) = data_file(kernel, call).filter(|(_, path)| !is_ignored(path))?;
+        let (file, path) =
+            data_file(kernel, call, call.args[0]).filter(|(_, path)| !is_ignored(path))?;
         let appends = fcntl_getfl(&file.fd).ok()?.contains(OFlags::APPEND);
         let is_start = !appends && rustix::fs::tell(&file.fd).ok()? == 0;
 
@@ -137,6 +144,15 @@ impl FileGate {
     }
 }
 
+/// Only the directories of the shared storage are compared. Most calls find one that exists.
+fn new_directory(kernel: &Kernel, call: &Call, argument: PathArg) -> Option<FileOperation> {
+    let entry = paths::entry(kernel, call, argument).ok()??;
+    let is_new = kernel.metadata.is_shared(entry.directory.device) && !entry.path.exists();
+
+    (is_new && entry.path.to_str().is_some())
+        .then_some(FileOperation { verb: FileVerb::Create, path: entry.path })
+}
+
 fn open_verb(flags: u64) -> Option<FileVerb> {
     if int(flags) & libc::O_EXCL != 0 {
         return Some(FileVerb::Create);
@@ -148,7 +164,7 @@ fn open_verb(flags: u64) -> Option<FileVerb> {
 /// log. At both, other connections can still read the old rows.
 fn sqlite_commit(kernel: &Kernel, call: &Call) -> Option<FileOperation> {
     let [_, buffer, length, offset, ..] = call.args;
-    let (_, path) = data_file(kernel, call)?;
+    let (_, path) = data_file(kernel, call, call.args[0])?;
     let path = path.to_str()?;
     let database = if let Some(database) = path.strip_suffix(WAL) {
         let header = (length == WAL_FRAME_HEADER).then(|| call.memory.bytes(buffer, 8).ok())??;
@@ -160,9 +176,9 @@ fn sqlite_commit(kernel: &Kernel, call: &Call) -> Option<FileOperation> {
     Some(FileOperation { verb: FileVerb::Commit, path: database.into() })
 }
 
-/// The file behind a call's first argument, if it may hold the program's data.
-fn data_file(kernel: &Kernel, call: &Call) -> Option<(Descriptor, PathBuf)> {
-    let file = descriptor(kernel, call, call.args[0]).ok()?;
+/// The file behind a descriptor, if it may hold the program's data.
+fn data_file(kernel: &Kernel, call: &Call, fd: u64) -> Option<(Descriptor, PathBuf)> {
+    let file = descriptor(kernel, call, fd).ok()?;
     if !file.kind().is_file() {
         return None;
     }

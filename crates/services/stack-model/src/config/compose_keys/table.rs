@@ -75,7 +75,7 @@ pub(super) const SERVICE: &[Row] = &[
     Row {
         support: Simulated,
         keys: "volumes.{source,target,read_only} volumes.bind.create_host_path volumes.volume.{nocopy,subpath} read_only",
-        note: "a socket or device makes the test inconclusive, because it is never mounted",
+        note: "a socket or device makes the test inconclusive, because it is never mounted. Neither are `/etc/localtime` and `/etc/timezone`, so that a run is the same on every computer",
     },
     Row {
         support: Simulated,
@@ -165,7 +165,7 @@ pub(super) const SERVICE: &[Row] = &[
     Row {
         support: Depends(are_plain_tmpfs_mounts),
         keys: "tmpfs",
-        note: "the mounts are simulated, but options such as size and ro are not",
+        note: "the mounts are simulated, but options such as size and ro are not. As with other permissions, `noexec` is not enforced",
     },
     Row {
         support: Depends(is_known_network_mode),

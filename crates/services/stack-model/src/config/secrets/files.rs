@@ -49,6 +49,7 @@ impl Declared {
                 self.add_secret_path(path);
             } else if path.is_dir() {
                 self.add_env_files_under(path);
+                self.add_settings_in(path);
             } else if is_env_file(target) {
                 self.add_file(path, Content::Config);
             } else {
@@ -60,6 +61,16 @@ impl Declared {
         let entries = in_image.iter().flat_map(|directory| entries(directory));
         for (file, _) in entries.filter(|(file, _)| is_env_file(file)) {
             self.add_file(&file, Content::Unknown);
+        }
+    }
+
+    /// Deeper files are more often translations or fixtures, whose passwords are ordinary words.
+    fn add_settings_in(&mut self, directory: &Path) {
+        let files = [entries(directory), entries(&directory.join("config"))].concat();
+        for (file, _) in files {
+            if file.extension().is_some() && is_settings_file(&file) {
+                self.add_file(&file, Content::Unknown);
+            }
         }
     }
 

@@ -61,14 +61,21 @@ pub(crate) fn on_stuck(world: &mut World<'_>, host: HostId, why: &str) {
     }
 }
 
-/// Adds a note about each service that has exited in this run and stays down.
-pub(crate) fn explain(world: &World<'_>, failure: &mut Failure) {
+/// Adds a note about each service that is not running, and may be the reason for a failure.
+pub(crate) fn explain(world: &World<'_>, failure: &mut Failure, faults: FaultStatus) {
     for (id, host) in world.hosts.iter_enumerated() {
         let has_stopped_working =
             host.down == Some(Down::Finished) && host.crashes > 0 && !host.first_start.has_finished;
 
         if host.down == Some(Down::Failed) || has_stopped_working {
             failure.notes.extend(world.policy_advice(id));
+        }
+
+        if !faults.any_fired && !faults.has_trials && world.may_have_filled_memory(id) {
+            let name = &world.system.program(id).name;
+            failure.notes.push(format!(
+                "{name} only ran during the setup. If it fills another service's memory, set `once = false` for it under [machines]"
+            ));
         }
     }
 }
@@ -138,14 +145,15 @@ fn follow_policy(
         world.hosts[host].down = Some(Down::Failed);
     }
 
+    let is_expected = faults.any_fired || world.is_live || exit.is_success && will_restart;
     if !world.record.has_begun {
         if !will_restart {
             on_failed_start(world, host, lifecycle, exit);
         }
-    } else if !faults.any_fired && !world.is_live && !(exit.is_success && will_restart) {
-        world.halt(Failure::new(EXIT, message).at(host));
-    } else {
+    } else if is_expected {
         world.warn(Warning::Crashed(program), message);
+    } else {
+        world.halt(Failure::new(EXIT, message).at(host));
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::DiskLoss;
-use splitbrain_stack_model::config::{Condition, Program, RestartPolicy, Role, System};
+use splitbrain_stack_model::config::{Condition, Lifecycle, Program, Role, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 use splitbrain_stack_model::time::{SECOND, duration};
 
@@ -16,6 +16,9 @@ use crate::run::world::{Down, World, startup_timeout_of};
 const HEAD_START: u64 = SECOND;
 /// How long the setup waits for a service without a port, in case it is a task.
 const TASK_WAIT: u64 = 15 * SECOND;
+/// The same if it has made no call in its first `SLEEP_MIN`.
+const SLEEPER_WAIT: u64 = 90 * SECOND;
+const SLEEP_MIN: u64 = 10 * SECOND;
 /// Lets a machine report that it has given up before its timeout counts as an error.
 const SLACK: u64 = SECOND;
 
@@ -57,22 +60,32 @@ pub(super) fn start(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Hal
 /// In the setup, gives the services that may be tasks time to finish. In a run, waits for those
 /// that did.
 pub(super) fn await_tasks(run: &mut Run<'_>, programs: &[ProgramId]) -> Result<(), Halt> {
-    wait_for_exits(run, |world, host| {
-        let repeats = world.lifecycle(host).is_none_or(|it| it.restart == RestartPolicy::Always);
-        let may_be_task = world.is_setup && !repeats && !world.is_server(host);
+    let is_awaited = |world: &World<'_>, host: HostId| {
+        let may_be_task = world.is_setup && world.may_be_task(host);
 
         programs.contains(&world.system.hosts[host].program)
             && (may_be_task || world.hosts[host].first_start.has_finished)
+    };
+    wait_for_exits(run, TASK_WAIT, is_awaited)?;
+
+    // A worker would have connected by now, but many tasks start with a long sleep.
+    wait_for_exits(run, SLEEPER_WAIT, |world, host| {
+        let started = world.hosts[host].started;
+        let has_slept =
+            || world.calls_of(host).next().is_none_or(|it| it.sent > started + SLEEP_MIN);
+
+        is_awaited(world, host) && world.now() < started + SLEEPER_WAIT && has_slept()
     })
 }
 
 /// Keeps a short run going until the services that failed in the setup could have failed again.
 pub(super) fn await_known_failures(run: &mut Run<'_>) -> Result<(), Halt> {
-    wait_for_exits(run, |world, host| world.hosts[host].first_start.has_failed)
+    wait_for_exits(run, SLEEPER_WAIT, |world, host| world.hosts[host].first_start.has_failed)
 }
 
 fn wait_for_exits(
     run: &mut Run<'_>,
+    timeout: u64,
     is_awaited: impl Fn(&World<'_>, HostId) -> bool,
 ) -> Result<(), Halt> {
     let is_busy = |world: &World<'_>, host: HostId| {
@@ -84,7 +97,7 @@ fn wait_for_exits(
         |run: &Run<'_>| !run.system.hosts_in(Role::Machine).any(|host| is_busy(&run.world, host));
 
     if !is_over(run) {
-        run.until(TASK_WAIT, is_over)?;
+        run.until(timeout, is_over)?;
     }
     Ok(())
 }
@@ -276,7 +289,7 @@ fn wait_for_any(run: &mut Run<'_>, waits: &[Wait]) -> Result<(), Halt> {
         Condition::Completed => format!("did not finish within {}", duration(timeout)),
         _ => not_ready(&run.world, host),
     };
-    if !run.world.lifecycle(host).is_some_and(|lifecycle| lifecycle.is_optional()) {
+    if !run.world.lifecycle(host).is_some_and(Lifecycle::is_optional) {
         return Err(startup_error(&run.world, host, &problem));
     }
 

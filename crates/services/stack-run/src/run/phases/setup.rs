@@ -75,6 +75,20 @@ pub fn set_up(
     Ok(SetupResult { duration, warnings, logs, called_stubs, writes, first_starts })
 }
 
+impl SetupResult {
+    /// The services that have exited, and that no run starts.
+    pub fn left_out<'a>(&self, system: &'a System) -> BTreeSet<&'a str> {
+        let machines = system.hosts_in(Role::Machine).zip(&self.first_starts);
+        let finished = machines.filter(|(_, first_start)| first_start.has_finished);
+
+        let programs = finished.map(|(host, _)| system.program(host));
+        programs
+            .filter(|program| program.lifecycle.as_ref().is_some_and(|it| !it.starts_in_each_run))
+            .map(|program| program.name.as_str())
+            .collect()
+    }
+}
+
 fn run_steps(run: &mut Run<'_>, disks: &Disks) -> Result<(), Halt> {
     let system = run.system;
     let mut begun = BTreeSet::new();

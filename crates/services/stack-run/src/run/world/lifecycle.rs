@@ -47,6 +47,22 @@ impl<'a> World<'a> {
             || self.backend.other_port(host).is_some()
     }
 
+    pub(crate) fn may_be_task(&self, host: HostId) -> bool {
+        let stays_down = self.lifecycle(host).is_some_and(|it| it.restart != RestartPolicy::Always);
+        stays_down && !self.is_server(host)
+    }
+
+    /// Whether it is a task that this run leaves out, and that may have called a service.
+    pub(crate) fn may_have_filled_memory(&self, host: HostId) -> bool {
+        let program = self.system.program(host);
+        let is_task = program.role == Role::Setup || self.hosts[host].first_start.has_finished;
+        let mut needs = program.needs.iter().map(|id| &self.system.programs[*id]);
+
+        is_task
+            && program.lifecycle.as_ref().is_some_and(|lifecycle| !lifecycle.starts_in_each_run)
+            && needs.any(|other| other.role == Role::Machine && other.preset.is_none())
+    }
+
     /// A service that has failed, and that its restart policy has left down.
     pub(crate) fn failed_service(&self) -> Option<HostId> {
         self.hosts.position(|host| host.down == Some(Down::Failed))
@@ -192,12 +208,19 @@ impl<'a> World<'a> {
         let port = self.system.program(host).default_port();
         let is_unreachable = state.first_start.never_listened;
 
+        // Two services cannot have the same port of the host, so such a port is not inherited.
+        let attachment = self.system.program(host).attachment.as_ref();
+        let is_published = attachment.is_some_and(|service| !service.published.is_empty());
+
         let problem = match self.backend.other_port(host) {
             _ if is_unreachable && state.has_listened => {
                 format!("{name} only listens on 127.0.0.1:{port}, which others cannot reach")
             }
             Some(other) if is_unreachable => {
                 format!("{name} declares port {port}, but listens on port {other}")
+            }
+            _ if is_unreachable && is_published => {
+                format!("{name} never listened on port {port}, so runs do not wait for it")
             }
             _ if state.first_start.never_passed && !is_unreachable => {
                 format!("the health check of {name} never passed, so runs do not wait for it")

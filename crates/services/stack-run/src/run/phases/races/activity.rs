@@ -117,10 +117,15 @@ impl Activity {
         // The next poll may be further away than this one was.
         let is_polled_unseen = poll.is_none() && delay > BRIEF;
         let delay = if is_polled_unseen { delay.max(self.unseen_period) } else { delay };
+
+        // Listing a directory leaves no call, so the first use of what it found stands for the poll.
+        let has_found_file =
+            first.is_file_operation() && run.system.program(first.from).shares_storage();
+        let first_use = (is_polled_unseen && has_found_file).then_some(&first.kind);
         Some(Background {
             quiet: pause.max(delay + BRIEF),
             pause,
-            poll: poll.map(|it| it.0.clone()),
+            poll: poll.map(|it| it.0).or(first_use).cloned(),
         })
     }
 }

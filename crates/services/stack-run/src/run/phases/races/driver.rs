@@ -346,11 +346,15 @@ impl<'r, 'a> Driver<'r, 'a> {
             if !(is_stub && call.may_write() && is_new && self.activity.is_work(call)) {
                 continue;
             }
+
+            let name = call.kind.signature.to_string();
             if derived_id(call, &self.ids).is_some_and(|id| !created.insert((&call.text, id))) {
+                self.totals.not_tested.insert(format!(
+                    "a second effect of {name}, which was sent twice: the stub returns the same ID. If your provider would not, use {{number}} in it"
+                ));
                 continue;
             }
 
-            let name = call.kind.signature.to_string();
             if !system.races.ignores(&name) {
                 let body = sent_fields(call).unwrap_or_default();
                 facts.push(Fact::new(FactKind::Called, &name, &body, &self.ids));

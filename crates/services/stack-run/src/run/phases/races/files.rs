@@ -1,9 +1,11 @@
 //! Compares the plain files in the shared storage.
 //!
-//! A text file counts as a bag of lines, so the order of two appends makes no difference. If it is
-//! a single JSON value, such as a counter, it is compared like a row.
+//! A text file counts as a bag of lines, so the order of two appends makes no difference. Each word
+//! of a line is a field, so a time or a random value only hides itself. A single JSON value, such as
+//! a counter, is compared like a row.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
@@ -12,10 +14,16 @@ use splitbrain_machine::shared_files::{FileChange, FileContents};
 use splitbrain_machine::storage::Contents;
 use splitbrain_stack_model::config::System;
 
-use crate::races::facts::{Fact, FactKind, Ids, Row};
+use crate::races::facts::{Fact, FactKind, Ids, MASKED, Row};
 use crate::races::tables::is_bookkeeping;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
+
+/// The column with a file's name.
+const NAME: &str = "file";
+/// The rest of a longer line is one field.
+const WORDS_MAX: usize = 16;
+const RECENT_SECONDS: Range<u64> = 1_700_000_000..1_900_000_000;
 
 /// The files that have changed, by their places. A missing file is `None`.
 pub(super) type FilesSnapshot = Rc<BTreeMap<PathBuf, Option<Rc<Row>>>>;
@@ -24,8 +32,8 @@ pub(super) type FilesSnapshot = Rc<BTreeMap<PathBuf, Option<Rc<Row>>>>;
 pub(super) struct Files {
     known: BTreeMap<PathBuf, Known>,
     current: FilesSnapshot,
-    /// The files that change while nobody uses the system, such as a worker's heartbeat.
-    ticking: BTreeSet<PathBuf>,
+    /// How files change while nobody uses the system, for example with a worker's heartbeat.
+    ticks: BTreeMap<PathBuf, Fact>,
 }
 
 struct Known {
@@ -43,7 +51,8 @@ impl Files {
 
         for FileChange { place, group, original, current } in changes {
             let [group, name] = [&group, &place].map(|place| name_of(run.system, place));
-            let is_compared = is_compared(run.system, &group, &name);
+            let is_compared =
+                is_compared(run.system, &group, &name) && !is_of_database(run.system, &place);
 
             let known = Known { group, name, original: original.map(row), is_compared };
             self.known.insert(place.clone(), known);
@@ -54,8 +63,10 @@ impl Files {
 
     /// `before` is from before a time without requests.
     pub(super) fn find_ticking(&mut self, before: &FilesSnapshot) {
-        let changed = Vec::from_iter(self.changed(before).map(|(place, ..)| place.clone()));
-        self.ticking.extend(changed);
+        let ids = Ids::default();
+        let ticks = self.facts(before, &ids).map(|(place, fact)| (place.clone(), fact));
+        let ticks = Vec::from_iter(ticks);
+        self.ticks.extend(ticks);
     }
 
     /// Starts afresh after the storage has been reset.
@@ -65,7 +76,7 @@ impl Files {
 
     pub(super) fn compares(&self, place: &Path) -> bool {
         self.known.get(place).is_some_and(|known| known.is_compared)
-            && !self.ticking.contains(place)
+            && !self.ticks.contains_key(place)
     }
 
     /// The names that `[races]` may refer to.
@@ -75,36 +86,40 @@ impl Files {
 
     /// What has happened to the files between a snapshot and the latest one.
     pub(super) fn changes(&self, before: &FilesSnapshot, ids: &Ids) -> Vec<Fact> {
-        let mut facts = Vec::new();
-        for (place, old, new) in self.changed(before) {
-            let Known { group, name, is_compared, .. } = &self.known[place];
-            if !is_compared || self.ticking.contains(place) {
-                continue;
-            }
-
-            let name = Row::from_iter([("file".into(), name.as_str().into())]);
-            let with_name = |row: &Row| Row::from_iter(name.clone().into_iter().chain(row.clone()));
-            let removed = Row::from_iter([("removed".into(), true.into())]);
-            facts.extend(match (old, new) {
-                (Some(old), Some(new)) => Fact::update(group, &name, [old, new], ids)
-                    .map(|fact| fact.of_kind(FactKind::File)),
-                (None, Some(new)) => {
-                    Some(Fact::new(FactKind::NewFile, group, &with_name(new), ids))
-                }
-                (_, None) => Some(Fact::new(FactKind::File, group, &with_name(&removed), ids)),
+        let facts =
+            self.facts(before, ids).filter_map(|(place, fact)| match self.ticks.get(place) {
+                Some(tick) if tick.subject == fact.subject => fact.apart_from(tick, NAME),
+                Some(_) => None,
+                None => Some(fact),
             });
-        }
-        facts
+        facts.collect()
     }
 
-    /// Each file that differs from a snapshot, with its old and its new row.
-    fn changed<'a>(
+    /// A fact for each compared file that differs from a snapshot in more than its times.
+    fn facts<'a>(
         &'a self,
         before: &'a FilesSnapshot,
-    ) -> impl Iterator<Item = (&'a PathBuf, Option<&'a Row>, Option<&'a Row>)> {
+        ids: &'a Ids,
+    ) -> impl Iterator<Item = (&'a PathBuf, Fact)> {
         self.current.iter().filter_map(|(place, new)| {
-            let old = before.get(place).unwrap_or(&self.known[place].original);
-            (old != new).then(|| (place, old.as_deref(), new.as_deref()))
+            let Known { group, name, original, is_compared } = &self.known[place];
+            let old = before.get(place).unwrap_or(original);
+            if !is_compared || old == new {
+                return None;
+            }
+
+            let name = Row::from_iter([(NAME.into(), name.as_str().into())]);
+            let with_name = |row: &Row| Row::from_iter(name.clone().into_iter().chain(row.clone()));
+            let removed = Row::from_iter([("removed".into(), true.into())]);
+
+            let fact = match (old.as_deref(), new.as_deref()) {
+                (Some(old), Some(new)) => {
+                    Fact::update(group, &name, [old, new], ids)?.of_kind(FactKind::File)
+                }
+                (None, Some(new)) => Fact::new(FactKind::NewFile, group, &with_name(new), ids),
+                (_, None) => Fact::new(FactKind::File, group, &with_name(&removed), ids),
+            };
+            Some((place, fact))
         })
     }
 }
@@ -127,15 +142,44 @@ fn is_compared(system: &System, group: &str, name: &str) -> bool {
     !system.races.ignores(group) && (!is_kept_apart || system.races.includes(group))
 }
 
+/// A database's data is compared through its server, even if a backup service mounts its files.
+fn is_of_database(system: &System, place: &Path) -> bool {
+    let servers = system.programs.iter().filter(|program| program.preset.is_some());
+    let mut containers = servers.filter_map(|server| server.container.as_ref());
+    containers.any(|container| container.writable_path_of(place).is_some())
+}
+
 fn row(contents: FileContents) -> Rc<Row> {
     let fields = match contents {
         FileContents::Text(text) => match serde_json::from_str::<Value>(&text) {
             Ok(value) => json!({ "value": value }),
-            Err(_) => json!({ "lines": Vec::from_iter(text.lines()) }),
+            Err(_) => json!({ "lines": Vec::from_iter(text.lines().map(line)) }),
         },
+        FileContents::EmptyDirectory => json!({ "directory": "empty" }),
         FileContents::Other { bytes, checksum } => {
             json!({ "bytes": bytes, "checksum": format!("#{checksum:x}") })
         }
     };
     Rc::new(fields.as_object().cloned().unwrap_or_default())
+}
+
+/// A line of JSON, or else the line's words by their positions.
+fn line(text: &str) -> Value {
+    if let Ok(object @ Value::Object(_)) = serde_json::from_str(text) {
+        return object;
+    }
+
+    let words = text.splitn(WORDS_MAX, [',', ';', '|', '\t', ' ']);
+    let words = words.map(|word| if is_time(word) { MASKED } else { word });
+    Value::from_iter(
+        (1_usize..).zip(words).map(|(position, word)| (format!("word{position}"), word)),
+    )
+}
+
+/// Whether a word has a time of day, or is a recent Unix time. No column name can tell.
+fn is_time(word: &str) -> bool {
+    let has_clock = word.as_bytes().windows(5).any(|letters| {
+        matches!(letters, [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9'])
+    });
+    has_clock || word.parse::<u64>().is_ok_and(|number| RECENT_SECONDS.contains(&number))
 }

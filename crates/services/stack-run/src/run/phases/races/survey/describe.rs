@@ -119,8 +119,7 @@ pub(super) fn describe_resources(driver: &mut Driver<'_, '_>, position: usize, i
 
 fn is_shared_and_compared(system: &System, database: &Database, write: &Call) -> bool {
     let container = system.program(write.from).container.as_ref();
-    let place =
-        container.zip(write.payload.first()).and_then(|(it, path)| it.place_of(path.as_ref()));
+    let place = container.and_then(|container| container.place_of(write.resource.name().as_ref()));
     place.is_some_and(|place| database.files.compares(&place))
 }
 
