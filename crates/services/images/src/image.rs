@@ -139,14 +139,32 @@ impl Image {
         Ok(self.account(&format!("0:{name}"))?.gid)
     }
 
+    /// The groups that list a value of `USER` as a member. As in Docker, they don't apply if the
+    /// value names a group.
+    pub fn supplementary_groups(&self, user: &str) -> Vec<u32> {
+        let (user, group) = user.split_once(':').unwrap_or((user, ""));
+        let entry = self.entry("/etc/passwd", if user.is_empty() { "0" } else { user });
+        let Some(name) = entry.first().filter(|_| group.is_empty()) else { return Vec::new() };
+
+        let id_if_member = |fields: Vec<String>| {
+            let [_, _, id, members] = fields.as_slice() else { return None };
+            id.parse().ok().filter(|_| members.split(',').any(|member| member == name))
+        };
+        self.entries("/etc/group").into_iter().filter_map(id_if_member).collect()
+    }
+
     /// The fields of the line with this name or ID.
     fn entry(&self, file: &str, key: &str) -> Vec<String> {
+        let matches = |fields: &Vec<String>| fields.iter().step_by(2).take(2).any(|it| it == key);
+        self.entries(file).into_iter().find(matches).unwrap_or_default()
+    }
+
+    /// The fields of each line.
+    fn entries(&self, file: &str) -> Vec<Vec<String>> {
         let mut text = String::new();
         if let Some(file) = self.find(file.as_ref()).and_then(|path| File::open(path).ok()) {
             _ = file.take(TEXT_BYTES_MAX).read_to_string(&mut text);
         }
-        let mut lines = text.lines().map(|line| Vec::from_iter(line.split(':').map(String::from)));
-        let matches = |fields: &Vec<String>| fields.iter().step_by(2).take(2).any(|it| it == key);
-        lines.find(matches).unwrap_or_default()
+        text.lines().map(|line| line.split(':').map(String::from).collect()).collect()
     }
 }

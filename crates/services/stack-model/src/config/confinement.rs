@@ -17,12 +17,19 @@ pub(super) fn of_service(
     image: &Image,
     directory: &Path,
 ) -> Result<Confinement> {
-    let groups = service.group_add.iter().map(|name| image.group(name));
+    let own_user = service.user.as_deref().filter(|user| !user.is_empty());
+    let user = own_user.or(image.config.user.as_deref()).unwrap_or_default();
+
+    let mut groups = image.supplementary_groups(user);
+    for name in &service.group_add {
+        groups.push(image.group(name)?);
+    }
+
     let dropped = CAPABILITIES.into_iter().filter(|(name, _)| is_dropped(service, name));
     let working_directory = directory.into();
 
     Ok(Confinement {
-        groups: groups.collect::<Result<_>>()?,
+        groups,
         dropped: dropped.map(|(_, capability)| capability).collect(),
         open_files: service.ulimits.get("nofile").map(soft_and_hard),
         read_only: service.read_only.then_some(ReadOnlyRoot { working_directory }),
