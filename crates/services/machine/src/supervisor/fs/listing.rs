@@ -4,7 +4,9 @@
 //! position to the end, so any other position means that the program has rewound or seeked.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::mem::MaybeUninit;
+use std::os::unix::ffi::OsStrExt;
 
 use rustix::fs::{FileType, RawDir, SeekFrom, seek, tell};
 use rustix::io::{Errno, Result};
@@ -38,12 +40,13 @@ struct Entry {
 }
 
 impl Listings {
-    /// Returns the next records for `getdents64`.
+    /// Returns the next records for `getdents64`, without the entry that is named `hidden`.
     pub(crate) fn read(
         &mut self,
         key: (Tid, i32),
         file: &Descriptor,
         capacity: usize,
+        hidden: Option<&OsStr>,
         metadata: &mut Metadata,
     ) -> Result<Vec<u8>> {
         if !file.kind().is_dir() {
@@ -53,7 +56,7 @@ impl Listings {
         let started = self.0.remove(&key).filter(|listing| {
             position != 0 && listing.end == position && listing.directory == FileId::from(file)
         });
-        let mut listing = started.map_or_else(|| read_listing(file, position), Ok)?;
+        let mut listing = started.map_or_else(|| read_listing(file, position, hidden), Ok)?;
         let mut bytes = Vec::new();
         while let Some(entry) = listing.entries.get(listing.next) {
             let inode = metadata.stable_inode(FileId { inode: entry.inode, ..listing.directory });
@@ -74,7 +77,7 @@ impl Listings {
 }
 
 /// Unless `position` is the end, it is the number of entries to skip.
-fn read_listing(file: &Descriptor, position: u64) -> Result<Listing> {
+fn read_listing(file: &Descriptor, position: u64, hidden: Option<&OsStr>) -> Result<Listing> {
     seek(&file.fd, SeekFrom::Start(0))?;
     let mut buffer = vec![MaybeUninit::uninit(); BUFFER_BYTES];
     let mut reader = RawDir::new(&file.fd, &mut buffer);
@@ -84,6 +87,7 @@ fn read_listing(file: &Descriptor, position: u64) -> Result<Listing> {
         entries.push(Entry { name, inode: entry.ino(), kind: entry.file_type() });
     }
     entries.retain(|entry| entry.name != REMOVED.as_bytes());
+    entries.retain(|entry| hidden != Some(OsStr::from_bytes(&entry.name)));
     entries.sort_by_cached_key(|entry| (!matches!(&*entry.name, b"." | b".."), entry.name.clone()));
     let end = tell(&file.fd)?;
     let next = if position == end && position != 0 { entries.len() } else { size(position) };

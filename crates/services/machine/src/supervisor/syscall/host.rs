@@ -1,9 +1,12 @@
 //! Hides what differs between computers: the kernel, the CPUs, the limits and the file system.
 
+use std::path::Path;
+
 use super::handler::{Outcome, Result, descriptor};
 use crate::supervisor::abi::{Statfs, Utsname, int, size};
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::tracee::Call;
+use crate::wire::DISK;
 
 const RELEASE: &str = "6.1.0-splitbrain";
 const VERSION: &str = "#1 SMP";
@@ -67,7 +70,12 @@ pub(super) fn getdents64(kernel: &mut Kernel, call: &mut Call) -> Result {
     let [fd, buffer, capacity, ..] = call.args;
     let directory = descriptor(kernel, call, fd)?;
     let key = (call.pid, int(fd));
-    let records = kernel.listings.read(key, &directory, size(capacity), &mut kernel.metadata)?;
+
+    // The disk holds a container's volumes, which `rm -rf /tmp/*` must not reach.
+    let hidden = kernel.roots.current().and_then(|_| Path::new(DISK).file_name());
+
+    let Kernel { listings, metadata, .. } = kernel;
+    let records = listings.read(key, &directory, size(capacity), hidden, metadata)?;
     call.memory.write(buffer, &records)?;
     Ok(Outcome::count(records.len()))
 }
