@@ -27,6 +27,10 @@ def main() -> None:
     for name, service in json.loads(resolved)["services"].items():
         system += f'{name}.image = "{service["image"]}"\n'
 
+        for number, step in enumerate(service.get("pre_start", []), start=1):
+            if "image" in step:
+                system += f'{name}-pre-start-{number}.image = "{step["image"]}"\n'
+
     (directory / "system.toml").write_text(system)
 
 

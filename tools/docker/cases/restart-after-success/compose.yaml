@@ -1,7 +1,8 @@
 # Which policies restart a service that exits with 0?
 x-task: &task
   image: box.tar
-  command: sh -c 'note $$NAME; [ -e /tmp/again ] && exec sleep 1d; touch /tmp/again'
+  volumes: ["starts:/starts"]
+  command: count-start
 services:
   default: { <<: *task, environment: [NAME=default] }
   never: { <<: *task, environment: [NAME=no], restart: "no" }
@@ -11,9 +12,13 @@ services:
   app:
     image: box.tar
     ports: ["8000:80"]
+    volumes: ["starts:/starts"]
+    working_dir: /starts
     command:
       - report
       - |
-        noted default && noted no && noted on-failure && noted always 2 && noted unless-stopped 2
+        await cat default no on-failure >/dev/null
+        await grep -q 3 always && await grep -q 3 unless-stopped
         sleep 15
-        sort /dev/shm/notes | uniq -c
+        grep . *
+volumes: { starts: }

@@ -1,7 +1,8 @@
 # A policy under `deploy` takes precedence over `restart`.
 x-task: &task
   image: box.tar
-  command: sh -c 'note $$NAME; [ -e /tmp/again ] && exec sleep 1d; touch /tmp/again'
+  volumes: ["starts:/starts"]
+  command: count-start
 services:
   none:
     <<: *task
@@ -12,4 +13,7 @@ services:
   app:
     image: box.tar
     ports: ["8000:80"]
-    command: [report, "noted none && noted any 2; sleep 15; sort /dev/shm/notes | uniq -c"]
+    volumes: ["starts:/starts"]
+    working_dir: /starts
+    command: [report, "await test -e none && await grep -q 3 any; sleep 15; grep . *"]
+volumes: { starts: }

@@ -10,9 +10,9 @@ services:
       - -c
       - |
         note "$$(find /short /seeds /tmp -type f | sort | tr '\n' ,)"
-        [ -e /tmp/own ] && note restarted && exec sleep 1d
         touch /short/a /seeds/deep/b /tmp/own
   app:
     image: box.tar
     ports: ["8000:80"]
-    command: [report, "noted restarted; cat /dev/shm/notes"]
+    # The second note is the first one after a restart.
+    command: [report, "await sh -c 'sed -n 2p /dev/shm/notes | grep .'"]

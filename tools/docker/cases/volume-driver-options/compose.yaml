@@ -15,5 +15,5 @@ services:
         echo "in memory" > /memory/new
         try 'wget -qO- files/new'
 volumes:
-  bound: { driver_opts: { type: none, o: bind, device: ./store } }
+  bound: { driver: local, driver_opts: { type: none, o: bind, device: ./store } }
   memory: { driver_opts: { type: tmpfs, device: tmpfs } }
