@@ -292,6 +292,8 @@ pub struct FileOperation {
 #[derive(Serialize, Deserialize, Clone, Copy, PartialEq, Eq)]
 pub enum FileVerb {
     Read,
+    /// A directory of the shared storage is read.
+    List,
     Create,
     Truncate,
     Write,

@@ -45,6 +45,7 @@ pub(crate) const NO_RESPONSE: &str = "no response";
 /// The resource of every file operation, except for those with the verb [`SQLITE_COMMIT`].
 pub(crate) const PLAIN_FILES: &str = "file";
 pub(crate) const SQLITE_COMMIT: &str = "commit to";
+pub(crate) const LISTING: &str = "list";
 
 #[derive(Clone, Default)]
 pub struct Record {
@@ -183,6 +184,10 @@ impl Call {
 
     pub fn is_file_operation(&self) -> bool {
         self.connection == Self::DISK
+    }
+
+    pub(crate) fn is_listing(&self) -> bool {
+        self.is_file_operation() && self.kind.signature.verb == LISTING
     }
 
     pub(crate) fn is_sqlite_commit(&self) -> bool {

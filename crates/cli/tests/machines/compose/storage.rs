@@ -270,7 +270,7 @@ clients.visitor.requests = [{ post = "{app}/cgi-bin/order?{unique}" }]
 
 #[test]
 fn workers_that_poll_a_directory_must_claim_its_files() {
-    let order = "echo $QUERY_STRING > $$.part && mv $$.part new/$$";
+    let order = "echo $QUERY_STRING > $$.part && mv $$.part new/$$ || exit 1";
     let ship = "read id < $job && echo $id >> shipped.txt && rm $job";
     let each = |work: &str| format!("for job in new/*; do [ -e $job ] && {work}; done");
     let claim = format!("mv $job $HOSTNAME && job=$HOSTNAME && {ship}");

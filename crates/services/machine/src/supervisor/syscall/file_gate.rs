@@ -1,8 +1,8 @@
 //! Stops a thread before it uses a data file, until the simulator lets it continue.
 //!
 //! This gives race trials the same control over files that they have over network calls. Only the
-//! operations that can decide a race stop: the start of a read or write, a rename or removal, and
-//! a SQLite commit. Logs, source code and the pages of other storage engines pass.
+//! operations that can decide a race stop: the start of a read or write, a rename or removal, a
+//! listing, and a SQLite commit. Logs, source code and the pages of other storage engines pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -36,6 +36,8 @@ pub(crate) struct FileGate {
     /// A file only holds shared data if it is both read and written.
     read: BTreeSet<PathBuf>,
     written: BTreeSet<PathBuf>,
+    /// Whether each directory of a bind mount was empty when it was first listed.
+    was_empty: BTreeMap<PathBuf, bool>,
     last: Option<FileOperation>,
     /// When a thread last wrote to a file, or was allowed to.
     last_write: u64,
@@ -68,7 +70,7 @@ impl FileGate {
             };
         }
         let Some(operation) = self.operation(kernel, call) else { return Admission::Proceed };
-        if operation.verb != FileVerb::Read {
+        if !matches!(operation.verb, FileVerb::Read | FileVerb::List) {
             self.written.insert(operation.path.clone());
         }
         self.last = Some(operation.clone());
@@ -93,6 +95,7 @@ impl FileGate {
             }
             Sysno::sendfile => return self.on_read(kernel, call, call.args[1]),
             Sysno::write | Sysno::writev => return self.on_write(kernel, call),
+            Sysno::getdents64 => return self.on_list(kernel, call),
             Sysno::pwrite64 => return sqlite_commit(kernel, call),
             Sysno::mkdirat => return new_directory(kernel, call, PathArg::At(1)),
             #[cfg(target_arch = "x86_64")]
@@ -111,6 +114,25 @@ impl FileGate {
         let entry = paths::entry(kernel, call, argument).ok()??;
         let is_data = is_private(kernel, entry.directory.device, &entry.path);
         (is_data && !is_ignored(&entry.path)).then_some(FileOperation { verb, path: entry.path })
+    }
+
+    /// A worker may poll a directory for jobs. One that has files of the host is source code.
+    fn on_list(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
+        kernel.storage.as_ref()?;
+        let directory = descriptor(kernel, call, call.args[0]).ok()?;
+        let device = directory.stat.st_dev;
+        if !kernel.metadata.is_shared(device) || rustix::fs::tell(&directory.fd).ok()? > 0 {
+            return None;
+        }
+
+        let path = fs::read_link(procfs::fd_path(&directory.fd)).ok()?;
+        path.to_str()?;
+        let is_hidden =
+            |entry: fs::DirEntry| entry.file_name().as_encoded_bytes().starts_with(b".");
+        let is_empty = || fs::read_dir(&path).is_ok_and(|entries| entries.flatten().all(is_hidden));
+        let is_data = !kernel.metadata.is_shared_view(device)
+            || *self.was_empty.entry(path.clone()).or_insert_with(is_empty);
+        is_data.then_some(FileOperation { verb: FileVerb::List, path })
     }
 
     fn on_read(&mut self, kernel: &Kernel, call: &Call, fd: u64) -> Option<FileOperation> {

@@ -8,7 +8,7 @@ use splitbrain_stack_model::protocol::{
 
 use super::World;
 use crate::backend::{FileAccess, Signal};
-use crate::record::{EntryKind, PLAIN_FILES, SQLITE_COMMIT};
+use crate::record::{EntryKind, LISTING, PLAIN_FILES, SQLITE_COMMIT};
 
 impl World<'_> {
     /// From now on, a service waits for [`World::finish_file_operation`] before it uses a file.
@@ -62,6 +62,7 @@ impl World<'_> {
         };
         let (word, class) = match verb {
             FileVerb::Read => ("read", CallClass::Read),
+            FileVerb::List => (LISTING, CallClass::Read),
             FileVerb::Create => ("create", CallClass::UncommittedWrite),
             FileVerb::Truncate => ("truncate", CallClass::UncommittedWrite),
             FileVerb::Write => ("write", CallClass::Write),

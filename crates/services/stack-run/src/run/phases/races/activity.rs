@@ -16,7 +16,7 @@ pub(super) const LONG_WAIT: u64 = 65 * SECOND;
 pub(super) const BRIEF: u64 = 20 * MS;
 /// No wait continues after this many calls, because a service may poll without a pause.
 const CALLS_MAX: usize = 400;
-/// Reads of SQLite or of a directory cannot be seen, so a worker is assumed to poll this often.
+/// Reads of SQLite or of a file's status are not seen, so a worker is assumed to poll this often.
 const UNSEEN_PERIOD: u64 = 10 * SECOND;
 
 #[derive(Default)]
@@ -67,7 +67,8 @@ impl Activity {
 
     pub(super) fn is_work(&self, call: &Call) -> bool {
         let key = |has_found| (call.kind.clone(), has_found);
-        !self.idle.contains(&key(true))
+        !call.is_listing()
+            && !self.idle.contains(&key(true))
             && (finds_something(call) || !self.idle.contains(&key(false)))
     }
 
@@ -117,15 +118,10 @@ impl Activity {
         // The next poll may be further away than this one was.
         let is_polled_unseen = poll.is_none() && delay > BRIEF;
         let delay = if is_polled_unseen { delay.max(self.unseen_period) } else { delay };
-
-        // Listing a directory leaves no call, so the first use of what it found stands for the poll.
-        let has_found_file =
-            first.is_file_operation() && run.system.program(first.from).shares_storage();
-        let first_use = (is_polled_unseen && has_found_file).then_some(&first.kind);
         Some(Background {
             quiet: pause.max(delay + BRIEF),
             pause,
-            poll: poll.map(|it| it.0).or(first_use).cloned(),
+            poll: poll.map(|it| it.0.clone()),
         })
     }
 }
