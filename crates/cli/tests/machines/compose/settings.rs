@@ -105,7 +105,7 @@ not timeout 1 cat /first
 "#;
 
     let project = probed("pipes", "services: { probe: { <<: *probe } }", &[], "", script);
-    project.sim("", 0, &["passed"]);
+    project.sim("--observe", 0, &["passed"]);
     project.run("replay 1", 0, &["identical"]);
 
     let log = std::fs::read_to_string(project.here.join(".splitbrain/runs/latest/logs/probe.log"));

@@ -58,6 +58,11 @@ impl Channel {
     /// uses the descriptor.
     pub(super) fn intercept(&mut self, kernel: &mut Kernel, tid: Tid) -> Result<bool> {
         let Some(thread) = kernel.threads.all.get_mut(&tid) else { return Ok(false) };
+        // Taking the call would close the thread's end of the pipe.
+        if thread.progress.pipe.is_some() {
+            return Ok(false);
+        }
+
         let Some(call) = thread.take_call() else { return Ok(false) };
         let [fd, buffer, length, ..] = call.args;
         let count = match Sysno::new(size(call.number)).filter(|_| int(fd) == DESCRIPTOR) {
