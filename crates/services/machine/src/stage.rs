@@ -13,6 +13,7 @@ use std::process::Command;
 use std::sync::OnceLock;
 
 pub(crate) const FLAG: &str = "--simulated-machine";
+const OWN_EXECUTABLE: &str = "/proc/self/exe";
 
 // The stages of a machine.
 pub(crate) const UNSHARE: &str = "unshare";
@@ -55,7 +56,9 @@ pub(crate) fn executable() -> io::Result<PathBuf> {
 
 /// The command with which the simulator starts a first stage.
 pub(crate) fn first(stage: &str) -> io::Result<Command> {
-    let mut command = Command::new(executable()?);
+    // An upgrade may replace the executable's file during a long test.
+    let is_own = PROGRAM.get().is_none() && cfg!(target_os = "linux");
+    let mut command = Command::new(if is_own { OWN_EXECUTABLE.into() } else { executable()? });
     command.args([FLAG, stage]).env_clear();
     command.envs(VARIABLES.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
     // Only splitbrain itself should receive Ctrl-C.
@@ -65,7 +68,7 @@ pub(crate) fn first(stage: &str) -> io::Result<Command> {
 
 /// The command with which one stage starts the next. A mount may hide the executable's own path.
 pub(crate) fn next(stage: &str) -> Command {
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(OWN_EXECUTABLE);
     command.args([FLAG, stage]);
     command
 }

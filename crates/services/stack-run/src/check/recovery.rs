@@ -85,7 +85,7 @@ impl Untested {
             Self::Replaced => "the program switched to other calls after the faults",
             Self::NewLeader => "another member of the cluster took over",
             Self::StateLost => "the call got only 401, 403 or 404 after the faults",
-            Self::ShortLived => "the call eventually fails even without faults",
+            Self::ShortLived => "the call is rare, stops or starts to fail even without faults",
         }
     }
 }
