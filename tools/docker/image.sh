@@ -33,7 +33,7 @@ trixie=(-o Dir::Etc::SourceList="$PWD/apt/sources.list" -o Dir::Etc::SourceParts
     -o Dir::Cache="$PWD/apt")
 apt-get -qq "${trixie[@]}" update
 
-mkdir -p root/usr/{bin,lib,lib64,sbin} root/{dev,home,proc,run,sys,tmp,var/lib/docker,work}
+mkdir -p root/usr/{bin,lib,lib64,sbin} root/{dev,home,proc,run,sys,tmp,var/lib/docker,job}
 ln -s usr/{bin,lib,lib64,sbin} root
 unpack root "${trixie[@]}" bash busybox coreutils curl dash diffutils docker-buildx docker-cli \
     docker.io findutils grep kmod libc-bin liblzma5 sed tar util-linux
@@ -57,7 +57,7 @@ cat >root/init <<'END'
 #!/bin/sh
 busybox mount -t devtmpfs dev /dev
 /sbin/modprobe --all virtio_pci virtio_blk
-tar -xf /dev/vda -C /work && exec /work/tools/docker/init.sh
+tar -xf /dev/vda -C /job && exec /job/tools/docker/init.sh
 END
 chmod +x root/init
 

@@ -8,13 +8,13 @@ export SPLITBRAIN_CONTAINER=always
 expect() {
     local status=0
     echo "splitbrain ${*:3}"
-    splitbrain "${@:3}" 2>&1 </dev/null | tee /work/out/output || status=$?
+    splitbrain "${@:3}" 2>&1 </dev/null | tee /job/out/output || status=$?
     [ $status = "$1" ]
-    grep -q "$2" /work/out/output
+    grep -q "$2" /job/out/output
 }
 
 record() {
-    local log=/work/out/recorder recorder url
+    local log=/job/out/recorder recorder url
     touch $log
 
     # A background job would otherwise ignore Ctrl-C.

@@ -58,7 +58,7 @@ pub enum Initial {
     /// The image's directory at the volume's path.
     Image(PathBuf),
     CopyOf(PathBuf),
-    /// Nothing. The volume stands for this directory of the host, which is missing, empty or unused.
+    /// Nothing. It stands for this directory of the host, which is missing, empty or unused.
     Missing(PathBuf),
 }
 

@@ -17,7 +17,7 @@ use splitbrain_stack_model::recipe::fault::{FaultKind, Probe, Recipe, Trigger};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{RaceRun, Suspect};
 use splitbrain_stack_model::time::{MS, SECOND};
-use splitbrain_stack_run::check::baseline;
+use splitbrain_stack_run::check::baseline::{self, Validation};
 use splitbrain_stack_run::check::series::{self, Attempt, Source};
 use splitbrain_stack_run::races::gaps::Gap;
 use splitbrain_stack_run::races::trial::Trials;
@@ -125,11 +125,7 @@ fn widen<'a>(
     if calm.failure.is_some() {
         return Ok(failed(system, calm, "without faults"));
     }
-    let mut validation = baseline::validate(system, &calm.record);
-    if validation.problems.is_empty() {
-        validation.problems.extend(regression(system, saved, &calm));
-    }
-    summary.add_baseline(&calm, validation);
+    summary.add_baseline(&calm, validate(system, saved, &calm));
     if saved.races != RaceRun::None {
         return retest_races(system, lab, summary, original, &exact, &calm);
     }
@@ -141,11 +137,7 @@ fn widen<'a>(
         variants.extend(within_requests(system, &wide, &calm));
     }
 
-    let has_all_faults = |result: &RunResult| {
-        let has_any = saved.faults.is_empty() || !result.fired.is_empty();
-        has_any && result.fired.is_superset(&saved.fired) && mistimed(system, result).is_none()
-    };
-    let mut has_fired = saved.request_limits.is_empty() && has_all_faults(&exact);
+    let mut has_fired = saved.request_limits.is_empty() && has_all_faults(system, saved, &exact);
     let mut tried = vec![AS_SAVED, "without faults"];
     let mut doubtful = summary.should_stop().then_some(calm);
     summary.add_replayed(&exact);
@@ -162,7 +154,7 @@ fn widen<'a>(
         if how == AS_SAVED {
             continue;
         }
-        has_fired |= has_all_faults(&result);
+        has_fired |= has_all_faults(system, saved, &result);
         doubtful = summary.add(&result).then_some(result);
         tried.push(how);
     }
@@ -180,6 +172,20 @@ fn widen<'a>(
     let shows_hang = saved.faults.is_empty() && !exact.record.waiting.is_empty();
     verdict.attach(doubtful.filter(|_| !shows_hang).unwrap_or(exact));
     Ok(verdict)
+}
+
+fn validate(system: &System, saved: &Recipe, calm: &RunResult) -> Validation {
+    let mut validation = baseline::validate(system, &calm.record);
+    if validation.problems.is_empty() {
+        validation.problems.extend(regression(system, saved, calm));
+    }
+    validation
+}
+
+/// Whether the faults that fired in the saved run have also taken effect in this one.
+fn has_all_faults(system: &System, saved: &Recipe, result: &RunResult) -> bool {
+    let has_any = saved.faults.is_empty() || !result.fired.is_empty();
+    has_any && result.fired.is_superset(&saved.fired) && mistimed(system, result).is_none()
 }
 
 fn without_limits(saved: &Recipe) -> Recipe {

@@ -122,9 +122,9 @@ fn a_task_fills_what_others_mount_in_part() {
 services:
   build:
     image: box
-    command: sh -c "mv /work/dist /work/old && mkdir /work/dist /data/css &&
-      echo new > /work/dist/new.txt && echo css > /data/css/a.css && echo v > /lent/v.txt"
-    volumes: [".:/work", "data:/data"]
+    command: sh -c "mv /source/dist /source/old && mkdir /source/dist /data/css &&
+      echo new > /source/dist/new.txt && echo css > /data/css/a.css && echo v > /lent/v.txt"
+    volumes: [".:/source", "data:/data"]
   app:
     image: box
     command: sh -c "ln -s /lent /www/lent; exec httpd -f -h /www"
@@ -252,7 +252,7 @@ services:
     volumes: ["./site:/site:ro", "data:/data"]
   worker:
     image: box
-    command: sh -c "mkdir -p /data/new; cd /data; while sleep 1; do . /site/work; done"
+    command: sh -c "mkdir -p /data/new; cd /data; while sleep 1; do . /site/source; done"
     restart: always
     scale: 2
     volumes: ["./site:/site:ro", "data:/data"]
@@ -264,7 +264,7 @@ clients.visitor.requests = [{ post = "{app}/cgi-bin/order?{unique}" }]
 "#;
     let project = Project::new(name, compose, &["app", "worker"], system);
     script(&project, "order", &format!("cd /data; {request}"));
-    project.write("site/work", work);
+    project.write("site/source", work);
     project
 }
 

@@ -19,6 +19,7 @@ mod threads;
 mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::path::Path;
 
 use calls::CallTracker;
@@ -276,12 +277,7 @@ impl<'a> World<'a> {
             Event::Listening(host) => self.on_listening(host),
             Event::Ready(host) => self.hosts[host].on_ready(),
             Event::Progress(host, progress) => self.on_progress(host, &progress),
-            Event::Bypassed(host, address) => {
-                let name = &self.system.program(host).name;
-                let text =
-                    format!("{name} connected to {address}, which is not defined in system.toml");
-                self.warn(Warning::Bypassed(self.system.hosts[host].program), text);
-            }
+            Event::Bypassed(host, address) => self.on_bypass(host, address),
             Event::FileChanged(path) => self.on_file_change(&path),
             Event::Denied(host, what) => self.record.denials.entry(host).or_default().push(what),
             Event::WritesLost(host, count) => self.record.log(host, EntryKind::WritesLost(count)),
@@ -308,6 +304,12 @@ impl<'a> World<'a> {
         };
         let container = writer.and_then(|host| self.container(host));
         self.origins.on_event(&mut self.record, &self.calls, container, event);
+    }
+
+    fn on_bypass(&mut self, host: HostId, address: SocketAddr) {
+        let name = &self.system.program(host).name;
+        let text = format!("{name} connected to {address}, which is not defined in system.toml");
+        self.warn(Warning::Bypassed(self.system.hosts[host].program), text);
     }
 
     fn on_listening(&mut self, host: HostId) {

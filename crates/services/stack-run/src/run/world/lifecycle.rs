@@ -161,8 +161,8 @@ impl<'a> World<'a> {
         }
     }
 
-    /// From now on, a Compose service that exits is neither restarted nor blamed, because those that
-    /// it relies on are being stopped.
+    /// From now on, a Compose service that exits is neither restarted nor blamed, because those
+    /// that it relies on are being stopped.
     pub(crate) fn begin_shutdown(&mut self) {
         for (id, host) in self.hosts.iter_mut_enumerated() {
             if self.system.program(id).lifecycle.is_some() {

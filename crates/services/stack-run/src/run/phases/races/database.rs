@@ -131,7 +131,7 @@ impl Database {
         self.values.changes(&before.values, ids)
     }
 
-    /// Learns which columns and files have changed since a snapshot, although there were no requests.
+    /// Learns which columns and files have changed since a snapshot, without any request.
     pub(super) fn find_ticking_columns(&mut self, before: &Snapshot) {
         self.files.find_ticking(&before.files);
         for (position, table) in self.tables.iter_mut().enumerate() {

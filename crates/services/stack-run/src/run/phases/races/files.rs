@@ -1,8 +1,8 @@
 //! Compares the plain files in the shared storage.
 //!
 //! A text file counts as a bag of lines, so the order of two appends makes no difference. Each word
-//! of a line is a field, so a time or a random value only hides itself. A single JSON value, such as
-//! a counter, is compared like a row.
+//! of a line is a field, so a time or a random value only hides itself. A single JSON value, such
+//! as a counter, is compared like a row.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
