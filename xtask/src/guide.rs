@@ -14,7 +14,7 @@
 //! CAVEATS     Only people can say whether a page is easy to understand.
 
 mod cases;
-mod glossary;
+pub(crate) mod glossary;
 mod lessons;
 mod links;
 mod predictions;

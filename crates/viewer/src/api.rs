@@ -29,7 +29,7 @@ pub(crate) fn answer(site: &Site, request: &Request) -> Answer {
         ["programs"] => branches::programs(site).map(|programs| Answer::json(&programs)),
         ["stage"] => stage::list().map(|pieces| Answer::json(&pieces)),
         ["stage", ref id @ ..] => stage::describe(site, &id.join("/")).map(|it| Answer::json(&it)),
-        ["search"] => return Answer::json(&json!({ "hits": search::search(&request.query) })),
+        ["sections"] => return Answer::json(&json!(search::sections())),
         ["findings"] => return Answer::json(&json!(references::findings())),
         ["findings", id] => splitbrain_checkers::explain(id)
             .map(|page| Answer::json(&json!({ "id": id, "page": page })))

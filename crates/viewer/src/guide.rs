@@ -1,4 +1,4 @@
-//! The guide's chapters: their names and their Markdown, for the search and the table of contents.
+//! The guide's chapters: their names and their table of contents.
 
 use std::sync::LazyLock;
 

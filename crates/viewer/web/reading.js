@@ -1,7 +1,7 @@
 /** The script of the manual's pages in `splitbrain view`. */
-import { SearchBox, searchOnServer } from './search-box.js';
+import { SearchBox, sectionsOnServer } from './search-box.js';
 
-new SearchBox(searchOnServer);
+new SearchBox(sectionsOnServer);
 
 // Beside the text, the table of contents scrolls by itself. It begins at the entry of this page.
 const contents = /** @type {HTMLElement} */ (document.querySelector('nav'));

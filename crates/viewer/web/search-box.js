@@ -1,19 +1,19 @@
 /** The search field at the top of the guide and the manual, and its list of results. */
 import { get, refusal } from './api.js';
 import { fill, h } from './dom.js';
+import { SearchIndex } from './text-search/index.js';
+import { WORD, stemOf } from './text-search/words.js';
 import { plural } from './words.js';
 
 /**
- * A section that fits the query. The beginning of a page has no heading.
- * @typedef {{ address: string, book: string, page: string, heading: string | null,
- * excerpt: string }} Hit
- * @typedef {(query: string) => Promise<Hit[]>} Search
+ * @import { Section } from './text-search/entries.js'
+ * @import { Hit } from './text-search/index.js'
  */
 
-/** Asks `splitbrain view`. @type {Search} */
-export async function searchOnServer(query) {
-  const response = await get(`/api/v1/search?${new URLSearchParams({ q: query })}`);
-  return (await response.json()).hits;
+/** Asks `splitbrain view`. @returns {Promise<Section[]>} */
+export async function sectionsOnServer() {
+  const response = await get('/api/v1/sections');
+  return response.json();
 }
 
 export class SearchBox {
@@ -23,11 +23,13 @@ export class SearchBox {
   #list = h('ol');
   #panel = h('div', { className: 'hits', hidden: true, tabIndex: -1 }, this.#status, this.#list);
   #latestSearch = Promise.resolve();
-  #search;
+  #loadSections;
+  /** @type {Promise<SearchIndex> | undefined} */
+  #index;
 
-  /** @param {Search} search */
-  constructor(search) {
-    this.#search = search;
+  /** @param {() => Promise<Section[]>} loadSections */
+  constructor(loadSections) {
+    this.#loadSections = loadSections;
     this.#box.append(this.#panel);
     this.#box.addEventListener('keydown', event => this.#steer(event));
     this.#input.addEventListener('input', () => (this.#latestSearch = this.#update()));
@@ -47,19 +49,22 @@ export class SearchBox {
     if (!query.trim()) return this.#show(query, '', []);
     this.#box.ariaBusy = 'true';
     try {
-      const hits = await this.#search(query);
+      this.#index ??= this.#loadSections().then(sections => new SearchIndex(sections));
+      const hits = (await this.#index).search(query);
       const summary = hits.length
         ? `${plural(hits.length, 'section')}, best match first`
         : `Nothing found for “${query.trim()}”`;
       this.#show(query, summary, hits);
     } catch (error) {
+      // The next keystroke tries again.
+      this.#index = undefined;
       this.#show(query, refusal(error), []);
     }
   }
 
   /** @param {string} query @param {string} summary @param {Hit[]} hits */
   #show(query, summary, hits) {
-    // Responses may arrive out of order.
+    // The reader may have typed on while the sections were loading.
     if (query !== this.#input.value) return;
     fill(this.#list, hits.map(hit => this.#row(hit)));
     this.#status.textContent = summary;
@@ -69,12 +74,11 @@ export class SearchBox {
   }
 
   /** @param {Hit} hit */
-  #row({ address, book, page, heading, excerpt }) {
-    const query = this.#input.value;
+  #row({ address, book, page, heading, excerpt, stems }) {
     return h('li', null, h('a', { href: address, onclick: () => this.#close() },
-      h('b', null, highlighted(heading ?? page, query)), ' ',
+      h('b', null, highlighted(heading ?? page, stems)), ' ',
       h('small', null, heading ? `${book} › ${page}` : book), ' ',
-      h('span', null, highlighted(excerpt, query))));
+      h('span', null, highlighted(excerpt, stems))));
   }
 
   #open() {
@@ -113,14 +117,7 @@ export class SearchBox {
   }
 }
 
-/** Matches any word of a query, where it starts a word. @param {string[]} words */
-export function wordStarts(words) {
-  const escaped = words.map(word => word.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
-  return new RegExp(`(?<![\\p{L}\\p{N}])(${escaped.join('|')})`, 'giu');
-}
-
-/** @param {string} text @param {string} query */
-function highlighted(text, query) {
-  const parts = text.split(wordStarts(query.trim().split(/\s+/)));
-  return parts.map((part, index) => (index % 2 ? h('mark', null, part) : part));
+/** @param {string} text @param {Set<string>} stems */
+function highlighted(text, stems) {
+  return text.split(WORD).map(part => (stems.has(stemOf(part)) ? h('mark', null, part) : part));
 }

@@ -165,6 +165,12 @@ fn headings(text: &str) -> Vec<String> {
     headings.map(|(_, line)| line.trim_start_matches('#').trim().to_owned()).collect()
 }
 
+/// The heading of the section that contains this line, unless that is the page's beginning.
+pub(super) fn heading_above(text: &str, line: usize) -> Option<String> {
+    let above = Vec::from_iter(text.lines().take(line)).join("\n");
+    headings(&above).into_iter().skip(1).next_back()
+}
+
 /// The links and pictures of a text.
 fn links(text: &str) -> Vec<Link> {
     let mut found = Vec::new();

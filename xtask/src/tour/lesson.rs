@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 
 use super::contents::{Chapter, Contents, FRONT_PAGE, PathStep, SOURCES, file_of};
 use super::markdown::{self, Link, escape, split_fragment};
+use crate::guide::glossary::{self, BACKLINK};
 use crate::guide::{self, BREAK, CASE, IDEAS, OPENING, PREDICT};
 use crate::manual::anchor;
 use crate::tree::Tree;
@@ -24,6 +25,9 @@ pub(super) fn render(tree: &Tree, contents: &Contents, chapter: &Chapter) -> Res
     if let Some(index) = step {
         text = with_path_end(&text, contents, index)?;
         path_note = describe_step(&contents.path, index);
+    }
+    if chapter.name == "glossary" {
+        text = with_letter_index(&text);
     }
     // The glossary's terms have small headings, but a screen reader expects no gap in the levels.
     if !text.contains("\n## ") {
@@ -65,11 +69,23 @@ pub(super) fn searchable(chapter: &Chapter) -> String {
         is_answer |= block.contains("<summary>Answer</summary>");
         let is_kept = !is_answer
             && !block.starts_with(CASE_FALLBACK)
-            && ![PREDICT, BREAK, IDEAS, "!["].iter().any(|it| block.starts_with(it));
+            && ![PREDICT, BREAK, IDEAS, BACKLINK, "!["].iter().any(|it| block.starts_with(it));
         is_answer &= !block.contains("</details>");
         is_kept
     };
     Vec::from_iter(chapter.markdown.split("\n\n").filter(is_kept)).join("\n\n")
+}
+
+/// Puts a link to the first term of each letter above the glossary's entries.
+fn with_letter_index(text: &str) -> String {
+    let initial = |term: &str| term.chars().next().unwrap_or_default().to_ascii_uppercase();
+    let mut terms = Vec::from_iter(glossary::entries(text).map(|entry| entry.term));
+    terms.dedup_by_key(|term| initial(term));
+
+    let link = |term| format!("<a href=\"#{}\">{}</a>", anchor(term), initial(term));
+    let links = Vec::from_iter(terms.into_iter().map(link)).join(" ");
+    let index = format!("<nav class=\"letters\" aria-label=\"Terms by letter\">{links}</nav>");
+    text.replacen("\n### ", &format!("\n{index}\n\n### "), 1)
 }
 
 /// Groups the title, the question, the opening figure and what lies ahead into the first screen.
@@ -193,9 +209,8 @@ fn link_attributes(target: &str, chapter: &Chapter, glossary: &str) -> Result<St
 
 /// The first paragraph of a glossary entry.
 fn definition(glossary: &str, term: &str) -> Option<String> {
-    let mut entries = glossary.split("\n### ").filter_map(|entry| entry.split_once("\n\n"));
-    let (_, text) = entries.find(|(heading, _)| anchor(heading) == term)?;
-    Some(markdown::plain_text(text.split("\n\n").next()?))
+    let entry = glossary::entries(glossary).find(|entry| anchor(entry.term) == term)?;
+    Some(markdown::plain_text(entry.definition()))
 }
 
 #[cfg(test)]

@@ -43,9 +43,13 @@ pub(super) fn all(tree: &Tree) -> Result<Files> {
 
 /// An entry for each section of the guide.
 pub(crate) fn search_index(tree: &Tree) -> Result<Vec<Value>> {
+    let contents = Contents::read(tree)?;
     let entries =
         |chapter: &Chapter| search::entries("Guide", &chapter.file(), &lesson::searchable(chapter));
-    Ok(Contents::read(tree)?.chapters.iter().flat_map(entries).collect())
+
+    let mut index = Vec::from_iter(contents.chapters.iter().flat_map(entries));
+    search::add_terms(&mut index, &contents.chapter("glossary")?.markdown);
+    Ok(index)
 }
 
 fn neighbour(chapter: &Chapter) -> Neighbour<'_> {

@@ -1,8 +1,12 @@
-//! The index that crates/viewer/web/tour/search.js searches.
+//! The index that crates/viewer/web/text-search searches.
+
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::markdown::sections;
+use super::contents::file_of;
+use super::markdown::{sections, split_fragment};
+use crate::guide::glossary;
 
 /// An entry for each section of a page. `book` is "Guide" or "Manual".
 pub(crate) fn entries(book: &str, file: &str, markdown: &str) -> Vec<Value> {
@@ -15,6 +19,7 @@ pub(crate) fn entries(book: &str, file: &str, markdown: &str) -> Vec<Value> {
             "page": first.heading,
             "heading": heading,
             "text": text,
+            "terms": [],
         })
     };
     let mut entries = vec![entry(file.into(), None, &first.text)];
@@ -23,4 +28,20 @@ pub(crate) fn entries(book: &str, file: &str, markdown: &str) -> Vec<Value> {
         entries.push(entry(address, Some(&section.heading), &section.text));
     }
     entries
+}
+
+/// Gives each entry the names of the glossary terms that its section introduces.
+pub(super) fn add_terms(entries: &mut [Value], glossary: &str) {
+    let mut terms: BTreeMap<String, Vec<Vec<&str>>> = BTreeMap::new();
+    for entry in glossary::entries(glossary) {
+        let Some((page, fragment)) = entry.introduction().map(split_fragment) else { continue };
+        let address = file_of(page.trim_end_matches(".md")) + fragment;
+        terms.entry(address).or_default().push(entry.names());
+    }
+
+    for entry in entries {
+        if let Some(names) = entry["address"].as_str().and_then(|address| terms.get(address)) {
+            entry["terms"] = json!(names);
+        }
+    }
 }

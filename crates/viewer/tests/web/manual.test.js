@@ -75,6 +75,20 @@ test('one search finds guide and manual, by keyboard alone', async () => {
   assert.equal(await page.run('location.pathname'), found[1]);
 });
 
+test('a page is found by its name, and a term by its synonym', async () => {
+  const firstResults = {
+    campaigns: '/manual/test/campaigns',
+    lockstep: '/manual/reference/lockstep',
+    k8s: '/guide/systems',
+  };
+
+  for (const [query, path] of Object.entries(firstResults)) {
+    await open('/manual');
+    await search(query);
+    assert.equal((await hits())[0], path);
+  }
+});
+
 test('what the reader types stays text', async () => {
   const query = '<img src=x> &q=raft #(.*[ %';
   await open('/manual');

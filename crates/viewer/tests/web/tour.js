@@ -212,6 +212,23 @@ for (const start of [chromium, firefox]) describe(start.name, () => {
     assert.deepEqual(await violations(page), []);
     await page.follow(() => page.press('Enter'));
     await isAt('sharding.html#hot-keys');
+
+    await search('"2PC"');
+    assert.equal(await page.run(`${find('.hits b')}.innerHTML`), '<mark>Two</mark>-<mark>phase</mark> <mark>commit</mark>');
+  });
+
+  it('leads from a letter of the glossary to a term, and on to its section', async () => {
+    const letters = find('.letters');
+    await open('glossary.html');
+    await press(page, letters, 'L');
+    await page.until(`${find(':target')}?.id === 'lamport-clock' && scrollY > 0`);
+
+    // The letters stay in view, and don't cover the term.
+    const box = element => page.run(`${element}.getBoundingClientRect().toJSON()`);
+    const [index, term] = [await box(letters), await box(find(':target'))];
+    assert.ok(index.top === 0 && index.bottom <= term.top);
+
+    await follow(find(':target + p + p'), 'Time and order', 'time.html#a-counter-is-enough');
   });
 
   it('leads through every page with the Next link', async () => {

@@ -2,7 +2,7 @@
 import { refusal } from '../api.js';
 import { enableCases } from '../cases/mount.js';
 import { fill, h } from '../dom.js';
-import { SearchBox, searchOnServer } from '../search-box.js';
+import { SearchBox, sectionsOnServer } from '../search-box.js';
 import { download, embeddedFragment } from '../stage/share.js';
 import { enableFigures } from './figures.js';
 import { host } from '../site/host.js';
@@ -12,7 +12,7 @@ import { enablePlayground } from './playground.js';
 import { keepPosition, revealTarget } from './position.js';
 import { showProgress, trackProgress } from './progress.js';
 import { isStandalone, rememberOriginal, standalonePage } from '../site/save.js';
-import { searchInPage } from './search.js';
+import { sectionsInTour } from './search.js';
 
 const FILE = document.documentElement.dataset.tour ?? '';
 
@@ -28,7 +28,7 @@ function startPlayground() {
 
 function startLesson() {
   enableLinks();
-  if (!isStandalone()) new SearchBox(host() === 'view' ? searchOnServer : searchInPage);
+  if (!isStandalone()) new SearchBox(host() === 'view' ? sectionsOnServer : sectionsInTour);
   revealTarget();
   enableFigures();
   void enableCases();
