@@ -31,6 +31,10 @@ def post_login(request: Request) -> Answer:
     return 200, f"welcome, Alice! Set-Cookie: {SESSION}"
 
 
+def deploy() -> None:
+    note("shuts down for a deploy")
+
+
 def put_sessions(request: Request) -> Answer:
     sessions[request.path.split("/")[-1]] = request.body
     return 200, None

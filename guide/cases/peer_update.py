@@ -32,6 +32,7 @@ def is_acceptable(content: str, claimed_hash: str, earlier: list[str]) -> bool:
             return is_same
         case "two-peers":
             return content in earlier
+    note(f"the file matches the hash that came with it: {claimed_hash}")
     return digest == claimed_hash
 
 
