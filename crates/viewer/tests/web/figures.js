@@ -10,12 +10,13 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { eventAt, readFilm } from '../../web/stage/film.js';
+import { pattern } from '../../web/stage/lesson.js';
 import { fitting, loadViews, scenery } from '../../web/stage/scenery.js';
 import { textWidth } from '../../web/text.js';
 import { browser } from './browser.js';
 import { PIECES as pieces, clickAtRandom, headlessEngine, openLink } from './headless.js';
 import { host } from './host.js';
-import { Reader } from './reader.js';
+import { PATIENCE, Reader } from './reader.js';
 import { PROGRAM } from './served.js';
 import { doTasks, winChallenge } from './tasks.js';
 import { LESSONS, PAGES, figuresOf } from './tour-assets.js';
@@ -122,10 +123,13 @@ test('the browser computes the runs of the native program', async () => {
 test('a figure that rewords its finding has a rule that still matches', async () => {
   for (const piece of pieces) {
     for (const bug of [piece.plant, ...piece.bugs.map(([name]) => name)]) {
-      const { finding, lesson } = await inBrowser(piece, bug, {});
-      if (!finding || !JSON.stringify(piece.source).includes(`say: ${finding.id} `)) continue;
-      const words = lesson.say(`${finding.id} ${finding.sentence}`);
-      assert.ok(words, `${piece.id} with ${bug} shows the checker's words: ${finding.sentence}`);
+      const { finding, header } = await inBrowser(piece, bug, {});
+      const rules = (header.script.lesson ?? [])
+        .filter(([name, rule]) => name === 'say' && rule.startsWith(`${finding?.id} `))
+        .map(([, rule]) => pattern(rule.split('=>')[0].trim()));
+      if (rules.length === 0) continue;
+      const isWorded = rules.some(rule => rule.test(`${finding.id} ${finding.sentence}`));
+      assert.ok(isWorded, `${piece.id} with ${bug} has no rule for: ${finding.sentence}`);
     }
   }
 });
@@ -227,6 +231,9 @@ async function play(nth) {
     player.speed = 0;
     return button.textContent === 'Again' && [...all]; })(${STAGE(nth)}, ${STAGE(nth)}.querySelector('.play'))`);
   assert.equal(places.length, 1, `the figure jumps, or ends early: ${places}`);
+  const isMenuDead = await page.run(`(stage => stage.querySelector('.bar select').checkVisibility()
+    && !stage.querySelector('.target[name^=node]'))(${STAGE(nth)})`);
+  assert.ok(!isMenuDead, 'the menu is shown, but no server can be clicked');
   await page.run(`${STAGE(nth)}.player.seek(0)`);
   const label = await page.run(`${STAGE(nth)}.querySelector('[aria-label^="Crash "]')?.ariaLabel`);
   // Some figures draw only the clients' operations.
@@ -275,6 +282,42 @@ for (const [at, [chapter, device]] of visits.entries()) {
     assert.deepEqual([...wrong, ...(await violations())], []);
   });
 }
+
+/** Opens a lesson, and starts the first task of one of its figures. */
+async function beginTask(chapter, name) {
+  const nth = figures(chapter).findIndex(({ id }) => id === `figure/${name}`);
+  await use('mouse');
+  await open(chapter);
+  await load(nth);
+  const reader = new Reader(page, STAGE(nth), { mayScroll: true });
+  await reader.press('Try it');
+  return reader;
+}
+
+test("a task's result is only shown while it's true of the run", async () => {
+  const reader = await beginTask('retries.html', 'forgotten-key');
+  await reader.press('Bug: keys are only kept in memory');
+  await reader.press('Play');
+  await reader.wait(PATIENCE);
+  assert.match(await reader.text('.task'), /^✓ Done\. The bank still has the key/);
+
+  await reader.press('Bug: ');
+  assert.match(await reader.text('.verdict'), /^✗ Alice paid 30 € once/);
+  assert.match(await reader.text('.task'), /^✓ Done\. Turn the bug off/);
+});
+
+test('a payment that goes through after its client has given up completes the task', async () => {
+  const reader = await beginTask('retries.html', 'request-ids');
+  const player = `${reader.stage}.player`;
+  await page.run(`${player}.move('ask n2: send x 10', 'crash n1')`);
+  await reader.press('Play');
+  await reader.wait(10 * PATIENCE, `player.film.calls.at(-1).end <= player.time`);
+  assert.equal(await page.run(`${player}.film.calls.at(-1).answer`), 'no answer');
+
+  await page.run(`${player}.move('start n1')`);
+  await reader.wait(PATIENCE, `${reader.stage}.querySelector('.task.done')`);
+  assert.match(await reader.text('.task'), /^✓ Done\. The shop kept retrying/);
+});
 
 /** Opens the Raft game with no stars, and stops its clock. */
 async function game(options, link = 'stage.html#piece=figure/raft-game') {

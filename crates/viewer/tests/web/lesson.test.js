@@ -42,6 +42,23 @@ test('the first rule that fits says a text, with the values of the run', () => {
   ]);
 });
 
+test('a list keeps all of its items, and a value without a name gets the pattern for one', () => {
+  const { say } = lesson(
+    'names: n1 = cache; 7 = Elm St; # = # High St',
+    'say: saw {*all} => <all>',
+    'say: item *:{v} => [v]',
+  );
+  assert.equal(say('saw 0:7 1:7 2:8 3:9'), 'Elm St, Elm St, 8 High St, 9 High St');
+  assert.equal(say('saw n1-n3'), 'cache, web 1, web 2');
+});
+
+test("a figure words a finding that its script doesn't, but a demo keeps the checker's", () => {
+  const finding = "LIN-STALE-READ c2's read x found 1";
+  assert.match(lesson('view: cards').say(finding), /^A read missed a write/);
+  assert.equal(lesson('view: cards', 'say: LIN-* => Too old').say(finding), 'Too old');
+  assert.equal(lesson().say(finding), undefined);
+});
+
 test('a message without a rule shows its plain fields', () => {
   const body =
     'Ask { id: RequestId { client: 0, sequence: 1 }, write: Write { key: 0, value: Some(7) } }';

@@ -1,6 +1,7 @@
 /** Does a figure's tasks by following their solutions: see docs/internals/figures.md. */
 import assert from 'node:assert/strict';
 import { CLICK, PATIENCE } from './reader.js';
+import { contradiction, internalNames } from './wording.js';
 
 const tasksOf = ({ page, stage }) => page.run(`${stage}.player.film.lesson.tasks`);
 const isDone = ({ stage }) => `${stage}.querySelector('.task.done') !== null`;
@@ -10,6 +11,23 @@ const inPage = ({ page, stage }, expression) =>
   page.run(`Promise.all(['solution', 'moves'].map(it => import('./web/stage/' + it + '.js')))
     .then(([{ solution, toolFor }, { tools }], { player } = ${stage}) => ${expression})`);
 
+/** Rejects an internal name in anything that the figure shows, including its menu. */
+async function checkNames({ page, stage }) {
+  const [texts, piece] = await page.run(`(({ player }, frame) => [[
+    ...frame.innerText.split('\\n'),
+    ...frame.querySelector('.screen').picture.shapes.flatMap(shape => shape.text ?? []),
+  ], player.piece])(${stage}, ${stage}.querySelector('.frame'))`);
+  assert.deepEqual(internalNames(texts, piece), []);
+}
+
+/** Checks that a finished task shows its result, and that the verdict agrees with it. */
+async function checkResult(reader, task) {
+  const piece = await reader.page.run(`${reader.stage}.player.piece`);
+  const verdict = await reader.text('.verdict');
+  assert.equal(await reader.text('.task'), `✓ Done. ${task.then}`);
+  assert.equal(contradiction(task, verdict, piece), undefined, `${task.then} ${verdict}`);
+}
+
 export async function doTasks(reader) {
   const tasks = await tasksOf(reader);
   if (!tasks.length) return;
@@ -18,8 +36,12 @@ export async function doTasks(reader) {
   for (const task of tasks) {
     assert.ok(!(await reader.page.run(isDone(reader))), `done before it began: ${task.text}`);
     const actions = await inPage(reader, `solution(player.film, ${JSON.stringify(task)})`);
-    for (const action of actions) await ACTIONS[action.kind](reader, action);
+    for (const action of actions) {
+      await ACTIONS[action.kind](reader, action);
+      await checkNames(reader);
+    }
     assert.ok(await reader.page.run(isDone(reader)), `not done: ${task.text}`);
+    await checkResult(reader, task);
     await reader.press(task === tasks.at(-1) ? 'Close' : 'Next task');
   }
 }
@@ -64,6 +86,7 @@ export async function winChallenge(reader) {
     }
     const won = await reader.text('.task');
     assert.ok(won.includes(tasks[nth].then), `${label}: ${won}`);
+    await checkNames(reader);
     if (rules.length > 1) {
       assert.match(await reader.text('.score'), /^Moves: (\d+) · Par: \1$/, label);
       assert.match(await reader.page.run(`${reader.find('.goal')}.textContent`), /^Your goal/);

@@ -139,7 +139,7 @@ class Challenge {
     if (error) return ['bad', error];
     if (finding) {
       this.win = { moves: player.play.moves.join(), off };
-      const harm = `${complaint(film).replace(/\.$/, '')}.`;
+      const harm = `${complaint(film, finding).replace(/\.$/, '')}.`;
       if (player.isSecret) return ['bad', `${harm} ${this.#askForRule()}`];
       // The moves of a shared link have no labels, and they earn no stars.
       if (isGame && this.par && !made.includes('')) {

@@ -16,17 +16,23 @@ const ROW = 1e8;
 /** The longest time that a run under load takes to play, in milliseconds. */
 const PLAYS_MAX = 25000;
 
+/** A demo may end with a command to try next, but a lesson's reader has no terminal. */
+const SUGGESTED_COMMAND = /: splitbrain .*$/;
+
 /** The views that draw no messages. */
 const SILENT = ['timeline', 'operations', 'transactions', 'hash-ring', 'people'];
 
 /** The name of a timer or a message, without its fields. @type {(text: string) => string} */
 export const firstWord = text => /^\w+/.exec(text)?.[0] ?? text;
 
-/** @type {(bytes: ArrayBuffer) => Film} */
-export function readFilm(bytes) {
+/**
+ * `set` has the values of the sliders that the reader has moved.
+ * @type {(bytes: ArrayBuffer, set?: Play['set']) => Film}
+ */
+export function readFilm(bytes, set) {
   const length = new DataView(bytes).getUint32(0, true);
   const header = JSON.parse(new TextDecoder().decode(new Uint8Array(bytes, 4, length)));
-  return film(header, readTrace(bytes.slice(4 + length)));
+  return film(header, readTrace(bytes.slice(4 + length)), set);
 }
 
 /** A saved run that nobody can change, as a film. @type {(bytes: ArrayBuffer) => Film} */
@@ -49,8 +55,8 @@ export function recorded(bytes) {
   return film({ end: at[count - 1] ?? 0, latency, requests: [], script, names }, trace);
 }
 
-/** @type {(header: Header, trace: Trace) => Film} */
-function film(header, trace) {
+/** @type {(header: Header, trace: Trace, set?: Play['set']) => Film} */
+function film(header, trace, set) {
   const run = linked(trace),
     all = states(trace),
     { events, texts } = trace;
@@ -64,7 +70,8 @@ function film(header, trace) {
     (armed.get(key) ?? armed.set(key, []).get(key))?.push(id);
   }
   const lesson = readLesson(header, trace.lanes),
-    paragraphs = told(header);
+    paragraphs = told(header, lesson),
+    findings = certain(run, header);
   const flights = between(run, all.nodes, beat, header.script.hide, lesson);
   return {
     header,
@@ -76,7 +83,9 @@ function film(header, trace) {
     paragraphs,
     armed,
     lesson,
-    finding: certain(run, header),
+    findings,
+    finding: findings[0] ?? null,
+    sliders: new Map(header.sliders?.map(({ name, usual }) => [name, set?.[name] ?? usual])),
     calls: calls(run, lesson),
     begin: paragraphs[0]?.from ?? 0,
   };
@@ -127,11 +136,12 @@ function between({ flights, trace }, nodes, beat, hidden, { say, words }) {
   return all;
 }
 
-/** @type {(header: Header) => Paragraph[]} */
-function told({ paragraphs = [], told, end }) {
+/** @type {(header: Header, lesson: Lesson) => Paragraph[]} */
+function told({ paragraphs = [], told, end }, { isFigure }) {
   /** @type {Paragraph[]} */
   const all = [];
-  for (const [from, text] of paragraphs) {
+  for (const [from, written] of paragraphs) {
+    const text = isFigure ? written.replace(SUGGESTED_COMMAND, '.') : written;
     const last = all.at(-1);
     if (last && text.startsWith('| ')) last.code.push(text.slice(2));
     else all.push({ from, to: Math.min(told ?? end, end), text, code: [] });
@@ -140,10 +150,10 @@ function told({ paragraphs = [], told, end }) {
   return all;
 }
 
-/** @type {(run: Run, header: Header) => Film['finding']} */
+/** @type {(run: Run, header: Header) => Film['findings']} */
 function certain({ trace: { about, events, operations } }, { end, load, found_at: at }) {
   const [first] = about.findings;
-  if (load && first) return { ...first, at: Math.min(at ?? end, end) };
+  if (load && first) return [{ ...first, at: Math.min(at ?? end, end) }];
   const found = about.findings.map(finding => {
     const times = [
       ...finding.events.map(id => events.at[id]),
@@ -154,7 +164,7 @@ function certain({ trace: { about, events, operations } }, { end, load, found_at
       at: times.length && !finding.id.startsWith('LIVE') ? Math.max(...times) : end,
     };
   });
-  return found.sort((a, b) => a.at - b.at)[0] ?? null;
+  return found.sort((a, b) => a.at - b.at);
 }
 
 /** The last event up to this time. @type {(film: Film, time: number) => number} */
@@ -306,9 +316,11 @@ export function pace(film, time) {
   return (beat / 700) * (time > calm + beat * 15 ? 40 : flying(film, time).length ? 1 : 7);
 }
 
-/** The finding as a sentence, in the words of the lesson. @type {(film: Film) => string} */
-export function complaint({ finding, lesson: { say, words } }) {
-  const { id = '', sentence = '' } = finding ?? {};
+/**
+ * A finding as a sentence, in the words of the lesson.
+ * @type {(film: Film, finding: Finding) => string}
+ */
+export function complaint({ lesson: { say, words } }, { id, sentence }) {
   const text = say(`${id} ${sentence}`) ?? words(sentence.replace(/(\d)\.\d+ms/g, '$1ms'));
   return /^[a-z]+\b/.test(text) ? text[0].toUpperCase() + text.slice(1) : text;
 }

@@ -20,7 +20,7 @@ import { awaitsGuess, marked } from './questions.js';
 import { screen } from './screen.js';
 import { lessonTools } from './solution.js';
 import { Tasks, taskText } from './tasks.js';
-import { heading, narration, verdict } from './telling.js';
+import { bugInWords, heading, narration, verdict } from './telling.js';
 
 const TASK_AHEAD = 'Make your prediction, and then try a task.';
 
@@ -69,7 +69,8 @@ function invitation(tasks, begin) {
     { className: 'invitation' },
     onlyWhen(player, line('Your turn. ', TASK_AHEAD), isVeiled),
     onlyWhen(player, line('Your turn. ', current.text), () => !tasks.isDone && !isVeiled()),
-    onlyWhen(player, line('✓ Done. ', current.then), () => tasks.isDone),
+    onlyWhen(player, line('✓ Done. ', current.then), () => tasks.showsResult),
+    onlyWhen(player, line('✓ Done. ', current.text), () => tasks.isDone && !tasks.showsResult),
     h('button', { type: 'button', onclick: begin }, 'Try it'),
   );
   return onlyWhen(player, it, () => !tasks.isActive);
@@ -147,23 +148,23 @@ function toolMenu(tasks) {
     set(menu, 'value', `${gestures.tool}`);
   });
   const hasServers = () => Boolean(tasks.frame()?.places.some(it => it.node !== undefined));
-  return onlyWhen(player, h('label', null, 'Click a server to', menu), () =>
+  const isUseful = () =>
     tasks.isActive
       ? tasks.needs('tool')
-      : !player.film.header.load && !player.isTurnBased && hasServers(),
-  );
+      : !player.film.header.load && !player.isTurnBased && hasServers();
+  const label = h('label', null, 'Click a server to', menu);
+  return onlyWhen(player, label, () => player.canMove && isUseful());
 }
 
 /** The bug switches and sliders that the task needs. @type {(tasks: Tasks) => HTMLElement[]} */
 function settings(tasks) {
   const { player } = tasks,
     { bugs, plant } = player.piece;
-  const switches = bugs.map(([bug, title]) => {
+  const switches = bugs.map(([bug]) => {
     const name = bug.split('/').at(-1);
     /** @type {(isOn: boolean) => Promise<void>} */
     const flip = isOn => alter(player, () => ({}), isOn ? bug : bug === plant ? null : plant);
-    const it = toggle(player, `Bug: ${name}`, () => player.bug === bug, flip);
-    it.title = title;
+    const it = toggle(player, `Bug: ${bugInWords(player, bug)}`, () => player.bug === bug, flip);
     return onlyWhen(player, it, () =>
       tasks.needs('bug', wanted => wanted === (bug === plant ? 'none' : name)),
     );
@@ -187,6 +188,7 @@ function undrawnServers(tasks) {
   const buttons = allBut(player.film, []).map(node => {
     const act = () => gestures.make(gestures.offered([{ x: 0, y: 0, w: 0, h: 0, node }]));
     const isNeeded = () =>
+      player.canMove &&
       tasks.actions.some(it => it.node === node) &&
       !tasks.frame()?.places.some(it => it.node === node);
     const it = optionalButton(player, nameOf(player.film, node), act, isNeeded);

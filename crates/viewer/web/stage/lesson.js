@@ -3,6 +3,7 @@
  * prediction and the tasks. docs/internals/figures.md describes them.
  */
 import { visible } from '../words.js';
+import { PLAIN_FINDINGS } from './plain-findings.js';
 
 /**
  * A pattern as a regular expression. `*` is any text, and `%` one digit. `{name}` is a word or a
@@ -40,7 +41,10 @@ export function readLesson({ script: { lesson: lines = [] }, parts }, lanes) {
     .map(([name, rest]) => ({ name, args: listed(rest, ',') }));
   const predict = readPrediction(all('predict')[0] ?? '', Number(all('reveal')[0]));
   const names = named(all('names'), parts ?? [], lanes);
-  return { views, predict, tasks: tasks(lines), names, ...speech(names, all('say')) };
+  const isFigure = views.length > 0;
+  const rules = isFigure ? [...all('say'), ...PLAIN_FINDINGS] : all('say');
+
+  return { views, predict, isFigure, tasks: tasks(lines), names, ...speech(names, rules) };
 }
 
 /** @type {(line: string, reveal?: number) => Lesson['predict']} */
@@ -55,8 +59,8 @@ export function readPrediction(line, reveal) {
 }
 
 /**
- * What stands for each lane, key and value. A node without a name is called after its part. If the
- * script names its clients, any other one is the reader.
+ * What stands for each lane, key and value. A node without a name is called after its part. In a
+ * script that names anything, a client without a name is the reader.
  * @type {(lines: string[], parts: NonNullable<Header['parts']>, lanes: Lane[]) =>
  * Map<string, string>}
  */
@@ -69,15 +73,14 @@ function named(lines, parts, lanes) {
         return listed(keys, ' ').map(key => /** @type {[string, string]} */ ([key, name]));
       }),
   );
+  for (const { name } of lines.length ? lanes : []) {
+    if (/^c\d+$/.test(name) && !names.has(name)) names.set(name, names.get('clients') ?? 'you');
+  }
   for (const { name, nodes } of parts) {
     nodes.forEach((node, nth) => {
       const key = `n${node + 1}`;
       if (!names.has(key)) names.set(key, nodes.length > 1 ? `${name} ${nth + 1}` : name);
     });
-  }
-  const hasPeople = [...names.keys()].some(key => /^c(\d+|lients)$/.test(key));
-  for (const { name } of hasPeople ? lanes : []) {
-    if (/^c\d+$/.test(name) && !names.has(name)) names.set(name, names.get('clients') ?? 'you');
   }
   return names;
 }
@@ -88,30 +91,50 @@ function speech(names, lines) {
     const [from, to = ''] = line.split('=>').map(it => it.trim());
     return { from: pattern(from), to };
   });
-  /** @type {(text: string) => string} */
+
+  /** @type {Lesson['words']} */
   const words = text =>
     visible(text, 1000)
       .replace(/\b[a-z]\w*\b/g, word => (word !== 'clients' && names.get(word)) || word)
-      .replaceAll("you's", 'your');
+      .replaceAll("you's", 'your')
+      .replace(/\byou was\b/g, 'you were');
+
+  /** @type {(value: string) => string} */
+  const valueName = value => names.get(value) ?? names.get('#')?.replace('#', value) ?? value;
+  /** @type {(text: string) => string} */
+  const withValues = text => text.replace(/\b\d+\b/g, valueName);
+
+  /** @type {(text: string) => string} */
+  const asList = text =>
+    listed(withoutRanges(text), ' ')
+      .map(item => say(`item ${item}`) ?? withValues(item))
+      .join(', ');
+
+  /** How a replacement inserts a capture, by its opening bracket. */
+  const inserts = { '{': String, '[': withValues, '<': asList };
+
   /** @type {Lesson['say']} */
   const say = text => {
-    for (const { from, to } of rules) {
-      const found = from.exec(text);
-      if (!found) continue;
-      return words(
-        to.replace(
-          /\{(\w+)\}|\[(\w+)\]/g,
-          (whole, plain, value) =>
-            found.groups?.[plain] ??
-            found.groups?.[value]?.replace(/\b\d+\b/g, it => names.get(it) ?? it) ??
-            whole,
-        ),
-      );
-    }
-    return undefined;
+    const rule = rules.find(({ from }) => from.test(text));
+    if (!rule) return undefined;
+
+    const captures = rule.from.exec(text)?.groups ?? {};
+    const filled = rule.to.replace(/[{[<](\w+)[}\]>]/g, (whole, name) => {
+      const insert = inserts[/** @type {keyof typeof inserts} */ (whole[0])];
+      return Object.hasOwn(captures, name) ? insert(captures[name]) : whole;
+    });
+    return words(filled);
   };
+
   return { words, say };
 }
+
+/** Spells out each range of nodes, such as `n1-n3`. @type {(text: string) => string} */
+const withoutRanges = text =>
+  text.replace(/\bn(\d+)-n(\d+)\b/g, (_, first, last) => {
+    const length = Number(last) - Number(first) + 1;
+    return Array.from({ length }, (__, nth) => `n${Number(first) + nth}`).join(' ');
+  });
 
 /** Each `task` owns the lines up to the next one. @type {(lines: string[][]) => Task[]} */
 function tasks(lines) {

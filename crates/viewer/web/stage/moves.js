@@ -1,6 +1,7 @@
 /** Builds the moves that the reader can make, in the syntax of a figure script. */
 import { visible } from '../words.js';
-import { cuts, eventAt, firstWord, status, timers } from './film.js';
+import { cuts, eventAt, firstWord, nameOf, status, timers } from './film.js';
+import { listed } from './lesson.js';
 
 /** The ways to lie, each with the word for it in a move. */
 export const LIES = [
@@ -59,17 +60,26 @@ export function fire({ film, time }, node, kind) {
 }
 
 /**
+ * What the menu calls a request. It is empty if the menu leaves the request out.
+ * @type {(film: Film, request: string) => string}
+ */
+export const requestLabel = ({ lesson: { say, words } }, request) =>
+  say(`menu ${request}`) ?? (say(request) || words(request));
+
+/**
  * The requests to offer, each with its label. A write gets a value that the run hasn't used yet,
  * because checkers and readers tell writes apart by their values.
  * @type {(film: Film) => [label: string, request: string][]}
  */
-export function requests({ header, run, lesson: { say, words } }) {
-  const { operations } = run.trace;
+export function requests(film) {
+  const { operations } = film.run.trace;
   const sent = Array.from({ length: operations.count }, (_, id) => operations.request.get(id));
   const used = new Set(sent.flatMap(text => text.match(/\d+/g) ?? []).map(Number));
   /** @type {(text: string) => string} */
-  const label = text => visible(say(text) || words(text), 34);
-  return header.requests.map(([text, request]) => {
+  const label = text => visible(requestLabel(film, text), 34);
+
+  /** @type {[string, string][]} */
+  const all = film.header.requests.map(([text, request]) => {
     const [, prefix, number] = /^(write \w+=|post |broadcast )(\d+)$/.exec(text) ?? [];
     if (!prefix) return [label(text), request];
     let value = Number(number);
@@ -77,6 +87,21 @@ export function requests({ header, run, lesson: { say, words } }) {
     used.add(value);
     return [label(prefix + value), prefix + value];
   });
+  return all.filter(([text]) => text);
+}
+
+/**
+ * The server that gets a request when the reader clicks on `clicked`. If that one doesn't take such
+ * requests, it's the first that does, which the picture may not even show.
+ * @type {(film: Film, request: string, clicked: number) => number}
+ */
+function recipient(film, request, clicked) {
+  const names = listed(film.lesson.say(`recipients of ${request}`) ?? '', ',');
+  const chosen = allBut(film, []).filter(node => names.includes(nameOf(film, node)));
+  const asked = film.header.parts?.flatMap(part => (part.is_asked ? part.nodes : [])) ?? [];
+
+  const candidates = chosen.length > 0 ? chosen : asked;
+  return candidates.includes(clicked) ? clicked : (candidates[0] ?? clicked);
 }
 
 /**
@@ -99,8 +124,9 @@ export function tools(player) {
     ...requests(film).map(([label, request]) => ({
       name: `Ask: ${label}`,
       text: `send “${label}”`,
-      moves: (/** @type {number} */ node) =>
-        state(node).part?.is_asked === false ? [] : [`ask ${named([node])}: ${request}`],
+      moves: (/** @type {number} */ node) => [
+        `ask ${named([recipient(film, request, node)])}: ${request}`,
+      ],
     })),
     ...kinds
       .filter(kind => !hidden.includes(kind))

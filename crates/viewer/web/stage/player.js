@@ -96,7 +96,7 @@ export class Player {
       if (link.has(name)) play[name] = Math.min(whole(link.get(name)), 1000);
     for (const [name, value] of link)
       if (name.startsWith(OWN)) play.set = { ...play.set, [name.slice(OWN.length)]: whole(value) };
-    const film = readFilm(await engine.film(piece, bug, play));
+    const film = readFilm(await engine.film(piece, bug, play), play.set);
     await loadViews(film);
     const player = new Player(engine, piece, bug, play, film);
     player.seek(time);
@@ -148,10 +148,11 @@ export class Player {
     return this.step + Number(isFinished);
   }
 
-  /** The finding, once the run has come that far. */
+  /** The first finding so far. One that follows the reader's moves replaces the script's. */
   get finding() {
-    const { finding } = this.film;
-    return finding && finding.at <= this.time ? finding : null;
+    const known = this.film.findings.filter(({ at }) => at <= this.time);
+    const firstMove = this.play.moves[0]?.[0] ?? Infinity;
+    return known.find(({ at }) => at >= firstMove) ?? known.at(0) ?? null;
   }
 
   /** Whether the judge has seen all that it needs. */
@@ -279,7 +280,7 @@ export class Player {
   /** Lets milliseconds of the reader's time pass. @param {number} passed */
   advance(passed) {
     if (!this.isPlaying || this.waiting) return;
-    const { paragraphs, header, finding } = this.film,
+    const { paragraphs, header } = this.film,
       before = this.time;
     this.reading = Math.max(0, this.reading - passed * this.speed);
     this.lingering = Math.max(0, this.lingering - passed * this.speed);
@@ -297,8 +298,8 @@ export class Player {
     const fastest = isOpening ? (now.to - now.from) / OPENING_MIN : Infinity;
     const rate = Math.min(fastest, pace(this.film, before));
     this.time = Math.min(stop, before + passed * this.speed * rate);
-    const isNews =
-      finding && before < finding.at && finding.at <= this.time && (this.isOwn || this.isAltered);
+    const { finding } = this;
+    const isNews = finding && before < finding.at && (this.isOwn || this.isAltered);
     if (isNews) return this.seek(finding.at, this.step);
     if (!now && !this.isOwn)
       this.step = Math.max(
@@ -388,7 +389,7 @@ export class Player {
       // Under a load, the judges may need seconds. The picture does not wait for them.
       const isJudging = Boolean(this.film.header.load && this.piece.modules && this.engine.later),
         first = isJudging ? { ...play, unjudged: true } : play;
-      const film = readFilm(await this.engine.film(this.piece, planted, first));
+      const film = readFilm(await this.engine.film(this.piece, planted, first), play.set);
       Object.assign(this, { play, film, bug: planted, error: '', isJudging });
       if (isJudging) setTimeout(() => this.#judge(play));
       this.memory.add(film);
@@ -428,7 +429,7 @@ export class Player {
     try {
       const bytes = await this.engine?.later?.(this.piece, this.bug, play);
       if (!bytes || play !== this.play) return;
-      this.film = readFilm(bytes);
+      this.film = readFilm(bytes, play.set);
     } catch (why) {
       if (play !== this.play) return;
       this.#unchecked = this.film;

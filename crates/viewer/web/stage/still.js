@@ -24,7 +24,7 @@ export function still(film, width) {
   const drawn = scenery(film, width - 2 * EDGE, { isWhole: true }).draw(to, { paragraph }),
     top = y;
   y += drawn.height + 12;
-  if (finding && finding.at <= to) write(`✗ ${complaint(film)}`, 'bad');
+  if (finding && finding.at <= to) write(`✗ ${complaint(film, finding)}`, 'bad');
   return {
     shapes: [...drawn.shapes.map(shape => moved(shape, EDGE, top)), ...sheet.shapes()],
     width,

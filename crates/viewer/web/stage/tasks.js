@@ -16,6 +16,8 @@ export class Tasks {
   hasHint = false;
   /** The solution of the task in progress. @type {Action[]} */
   actions = [];
+  /** The situation in which the goals last held. */
+  #solved = '';
 
   /** @param {Gestures} gestures @param {() => Frame | undefined} frame */
   constructor(gestures, frame) {
@@ -32,6 +34,17 @@ export class Tasks {
 
   get isGuided() {
     return this.isActive && this.current.steps.length > 0;
+  }
+
+  /** Whether the task's `then` is true of what the figure shows, which a later move can change. */
+  get showsResult() {
+    return this.isDone && this.#solved === this.#situation;
+  }
+
+  /** Everything that the reader has changed, and the verdict on it. */
+  get #situation() {
+    const { player } = this;
+    return JSON.stringify([player.link(0), [...player.marks], player.finding?.id]);
   }
 
   /** Whether the reader has set everything up, and now has to press Play to see the result. */
@@ -79,10 +92,13 @@ export class Tasks {
    */
   check() {
     const { player } = this;
-    if (!this.current || this.isDone || player.waiting || player.isJudging) return;
+    if (!this.current || this.showsResult || player.waiting || player.isJudging) return;
     const texts = () => this.frame()?.shapes.flatMap(it => (it.op === 'text' ? it.text : [])) ?? [];
-    this.isDone = isDone(player, this.current, texts);
-    if (this.isDone) player.changed();
+    if (!isDone(player, this.current, texts)) return;
+
+    this.isDone = true;
+    this.#solved = this.#situation;
+    player.changed();
   }
 }
 
@@ -91,16 +107,19 @@ export function taskText(tasks) {
   const box = h('div', { className: 'task', role: 'status' });
   let shown = '';
   tasks.player.listeners.push(() => {
-    const { isActive, isDone, isGuided, hasHint, current, index } = tasks;
+    const { isActive, isDone, showsResult, isGuided, hasHint, current, index } = tasks;
     const advice = tasks.coach.advise(isGuided && !isDone ? current : undefined);
-    const state = [isActive, isDone, hasHint, index, advice].join();
+    const state = [isActive, isDone, showsResult, hasHint, index, advice].join();
     if (state === shown) return;
     shown = state;
     box.hidden = !isActive;
     box.classList.toggle('done', isActive && isDone);
     box.classList.toggle('guided', isGuided);
     if (!isActive) return;
-    if (isDone) return fill(box, h('p', null, h('b', null, '✓ Done. '), marked(current.then)));
+    if (isDone) {
+      const text = showsResult ? current.then : current.text;
+      return fill(box, h('p', null, h('b', null, '✓ Done. '), marked(text)));
+    }
     fill(
       box,
       h('p', null, advice ? counted(advice) : marked(current.text)),

@@ -3,6 +3,7 @@ import { fill, h, set } from '../dom.js';
 import { visible } from '../words.js';
 import { engine } from './engine.js';
 import { complaint } from './film.js';
+import { requestLabel } from './moves.js';
 import { outcome } from './questions.js';
 import { namesIn } from './scenery.js';
 
@@ -86,15 +87,15 @@ const PHRASES = [
 ];
 
 /** The reader's moves so far, in words: one for each instant. @type {(it: Player) => string[]} */
-function movesInWords({ play: { moves }, time, film: { lesson } }) {
+function movesInWords({ play: { moves }, time, film }) {
   const times = new Set(moves.map(([at]) => at).filter(at => at <= time + 1));
   /** @type {(move: string) => string} */
   const inWords = move => {
     const [, node, request = ''] = /^ask (\w+): (.*)/.exec(move) ?? [];
     const text = node
-      ? `send “${visible(lesson.say(request) || request, 30)}” to ${node}`
+      ? `send “${visible(requestLabel(film, request) || request, 30)}” to ${node}`
       : PHRASES.reduce((it, [from, to]) => it.replace(from, to), move);
-    return visible(lesson.words(text), 50);
+    return visible(film.lesson.words(text), 60);
   };
   return [...times].map(at => {
     const all = moves.flatMap(([it, move]) => (it === at ? move : []));
@@ -106,23 +107,28 @@ function movesInWords({ play: { moves }, time, film: { lesson } }) {
 /** @type {(player: Player) => string} */
 export const lastMove = player => movesInWords(player).at(-1) ?? '';
 
+/**
+ * What a planted bug does, as a clause in the lesson's words.
+ * @type {(player: Player, bug: string) => string}
+ */
+export function bugInWords({ piece, film }, bug) {
+  const summary = piece.bugs.find(([name]) => name === bug)?.[1] ?? '';
+  return film.lesson.say(`bug ${bug.split('/').at(-1)}`) ?? summary.replaceAll('`', '');
+}
+
 /** What stands in place of a narration. @type {(player: Player) => string} */
-function changes(player) {
+export function changes(player) {
   const { piece, bug, isOwn, isAltered } = player,
     made = movesInWords(player);
-  const planted = piece.bugs.find(([name]) => name === bug)?.[1];
-  return (
-    [
-      bug !== piece.plant
-        ? planted
-          ? `Now ${planted}.`
-          : 'The bug is off.'
-        : isAltered && 'This run uses your settings.',
-      isOwn && `Your moves: ${made.length > 2 ? '…; ' : ''}${made.slice(-2).join('; ')}`,
-    ]
-      .filter(Boolean)
-      .join(' ') || 'Press Play, then select a node to inject a fault.'
-  );
+  const sentences = [];
+
+  const aboutBug = bug ? `Now ${bugInWords(player, bug)}.` : 'The bug is off.';
+  if (bug !== piece.plant) sentences.push(aboutBug);
+  else if (isAltered) sentences.push('This run uses your settings.');
+
+  const earlier = made.length > 2 ? '…; ' : '';
+  if (isOwn) sentences.push(`Your moves: ${earlier}${made.slice(-2).join('; ')}`);
+  return sentences.join(' ') || 'Press Play, then select a node to inject a fault.';
 }
 
 /** Whether the finding came before the reader's first move. @type {(it: Player) => boolean} */
@@ -130,17 +136,19 @@ const isOld = ({ finding, isOwn, isJudged, play }) =>
   Boolean(finding && isOwn && !isJudged && finding.at < play.moves[0][0]);
 
 /** @type {(player: Player) => string} */
-function judgement(player) {
+export function judgement(player) {
   const { film, finding, isJudged, isAtEnd, isAltered, isOwn, isTurnBased } = player;
   const summary = isJudged && film.header.load ? ` ${film.header.load.summary}.` : '';
   if (finding) {
     const lead = isOld(player) ? 'Before your moves:' : '✗';
-    return `${lead} ${complaint(film).replace(/\.$/, '')}.${summary}`;
+    return `${lead} ${complaint(film, finding).replace(/\.$/, '')}.${summary}`;
   }
   if (player.isJudging) return 'Checking…';
   // A load figure need not set a limit, so an outage may have no finding. Its numbers say enough.
   if (summary) return summary.trim();
   if (isJudged) return '✓ The checker found nothing wrong.';
+  // Some bugs do visible harm without breaking a guarantee, or before the checker can prove it.
+  if (player.bug && player.bug !== player.piece.plant) return '';
   const isChanged = (isOwn && !isTurnBased) || (isAltered && isAtEnd);
   return isChanged ? 'The checker has found nothing wrong so far.' : '';
 }

@@ -142,8 +142,12 @@ interface Film {
   paragraphs: Paragraph[];
   /** For each node and timer, the events that set it. */
   armed: Map<string, number[]>;
-  /** The first finding, and the time at which it is certain. */
-  finding: (Finding & { at: number }) | null;
+  /** The findings, in the order of the times at which they are certain. */
+  findings: (Finding & { at: number })[];
+  /** The first of them. */
+  finding: Film['findings'][number] | null;
+  /** The value of each of the script's sliders in this run. */
+  sliders: Map<string, number>;
   lesson: Lesson;
   calls: Call[];
   /** The time of the first paragraph. What comes before it only sets the scene. */
@@ -157,6 +161,8 @@ interface Lesson {
   predict:
     | { question: string; choices: string[]; reasons: string[]; right: number; reveal: number }
     | null;
+  /** Whether a script says how to draw the run, which a demo or a saved run doesn't. */
+  isFigure: boolean;
   tasks: Task[];
   names: Map<string, string>;
   /** A text, with the figure's names in place of `n1` or `x`. */

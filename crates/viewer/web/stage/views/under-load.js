@@ -38,7 +38,7 @@ export function underLoad(setting, load) {
   const isWide = width >= WIDE,
     own = isWide ? PARTS : width,
     left = isWide ? own + 12 : 0;
-  const parts = arranged(film, meters(load, film.lesson), own);
+  const parts = arranged(film, meters(load, film), own);
   const [first, second, ...others] = load.chart.panels;
   const third = others.find(it => it.series[0]?.name === load.meters[0]?.name) ?? others[0];
   const { words } = film.lesson;
@@ -61,19 +61,28 @@ export function underLoad(setting, load) {
   return stack([{ height, draw }, shapes({ ...setting, args: header.script.show })]);
 }
 
-/** @type {(load: Load, lesson: Lesson) => Meter[]} */
-const meters = ({ rows, meters: all }, { words }) =>
+/**
+ * A node has one core, unless a slider gives it more.
+ * @type {(film: Film, node: number) => number}
+ */
+const cores = (film, node) => film.sliders.get(`${status(film, node, 0).part?.name}.cores`) ?? 1;
+
+/** @type {(load: Load, film: Film) => Meter[]} */
+const meters = ({ rows, meters: all }, film) =>
   all.map(({ name, is_counter: isCounter, values: counted }, nth) => {
     const isBusy = name === 'busy-us';
-    /** @type {(value: number, row: number, counts: number[]) => number} */
-    const rate = (_, row, counts) => {
+    /** @type {(node: number, row: number) => number} */
+    const rate = (node, row) => {
       const from = Math.min(row, lowerBound(rows, rows.length, rows[row] - WINDOW + 1));
-      const sum = counts.slice(from, row + 1).reduce((a, b) => a + b, 0);
-      return Math.round((sum * (isBusy ? 1e5 : 1e9)) / (rows[row] - (rows[from - 1] ?? 0)));
+      const sum = counted[node].slice(from, row + 1).reduce((a, b) => a + b, 0);
+      const scale = isBusy ? 1e5 / cores(film, node) : 1e9;
+      return Math.round((sum * scale) / (rows[row] - (rows[from - 1] ?? 0)));
     };
-    const values = isCounter ? counted.map(counts => counts.map(rate)) : counted;
+    const values = isCounter
+      ? counted.map((counts, node) => counts.map((_, row) => rate(node, row)))
+      : counted;
     return {
-      name: isBusy ? '% busy' : words(name) + (isCounter ? '/s' : ''),
+      name: isBusy ? '% busy' : film.lesson.words(name) + (isCounter ? '/s' : ''),
       values,
       most: Math.max(isBusy ? 100 : 10, ...values.map(it => Math.max(0, ...it))),
       tone: TONES[nth],
