@@ -139,8 +139,10 @@ test("the rules reject what readers have seen, and accept the lessons' own words
   const fine = ['S1', 'C1 final', 'revision r3', '[1,2,0]', 'total: 10', 'You were told'];
   assert.deepEqual(internalNames([...internal, ...fine], piece), internal);
 
-  const check = (goal, then, verdict, isContradiction) =>
-    assert.equal(Boolean(contradiction({ goals: [goal], then }, verdict, piece)), isContradiction);
+  const check = (goal, result, verdict, isContradiction) => {
+    const problem = contradiction({ goals: [goal], result, verdict }, piece);
+    assert.equal(problem !== undefined, isContradiction, `${goal}: ${result} ${verdict}`);
+  };
   const mostServed = 'In all, 98.7 % of 1,212 users are served';
   check('bug immortal-leases', '', '✓ The checker found nothing wrong.', true);
   check('bug none', '', '✓ The checker found nothing wrong.', false);

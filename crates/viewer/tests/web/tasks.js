@@ -25,7 +25,8 @@ async function checkResult(reader, task) {
   const piece = await reader.page.run(`${reader.stage}.player.piece`);
   const verdict = await reader.text('.verdict');
   assert.equal(await reader.text('.task'), `✓ Done. ${task.then}`);
-  assert.equal(contradiction(task, verdict, piece), undefined, `${task.then} ${verdict}`);
+  const problem = contradiction({ goals: task.goals, result: task.then, verdict }, piece);
+  assert.equal(problem, undefined, `${problem}: ${task.then} ${verdict}`);
 }
 
 export async function doTasks(reader) {

@@ -28,7 +28,7 @@ export function internalNames(texts, { bugs }) {
 }
 
 /** How a finished task's result disagrees with the verdict below it, if it does. */
-export function contradiction({ goals, then }, verdict, { source }) {
+export function contradiction({ goals, result, verdict }, { source }) {
   const bug = goals.find(goal => goal.startsWith('bug '))?.slice('bug '.length);
   const plantsBug = bug !== undefined && bug !== 'none';
   if (plantsBug && verdict.includes('nothing wrong')) return 'it shows a bug, but nothing is wrong';
@@ -38,6 +38,6 @@ export function contradiction({ goals, then }, verdict, { source }) {
   if (verdict.startsWith('✗') && !expectsHarm) return 'it expects no finding, but there is one';
 
   const [, served = '100'] = /([\d.]+) % of \S+ users are served/.exec(verdict) ?? [];
-  const claimsAll = /(?<!nearly |almost )\bevery(body|one| user) (is|gets) served/i.test(then);
+  const claimsAll = /(?<!nearly |almost )\bevery(body|one| user) (is|gets) served/i.test(result);
   return claimsAll && Number(served) < 100 ? `only ${served} % are served` : undefined;
 }
