@@ -37,6 +37,7 @@ pub(super) fn all(tree: &Tree) -> Result<Files> {
         ("assets/guide.js".into(), script(tree)?),
         ("assets/styles.js".into(), data_script("styles", &styles)),
         ("assets/guide.css".into(), css),
+        ("assets/store.html".into(), tree.text(&format!("{WEB}/progress/store.html"))?),
     ]))
 }
 

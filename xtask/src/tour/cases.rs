@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use pulldown_cmark::{Event, Parser, Tag, TagEnd, html};
 use serde_json::{Value, json};
 
-use super::contents::{Chapter, Contents};
+use super::contents::{Chapter, Contents, file_of};
 use super::markdown::{self, split_fragment};
 use crate::guide::CASE_RUNS;
 use crate::tree::Tree;
@@ -18,12 +18,24 @@ pub(super) fn all(tree: &Tree, contents: &Contents) -> Result<Value> {
         let Some(name) = file.strip_prefix(CASE_RUNS) else { continue };
         let mut case: Value = serde_json::from_str(&tree.text(file)?)?;
         let section = case["section"].as_str().unwrap_or_default();
-        case["reading"] = reading(contents, section).with_context(|| file.to_owned())?;
-        case["name"] = name.trim_end_matches(".json").into();
+        let name = name.trim_end_matches(".json");
+        let reading = reading(contents, section).with_context(|| file.to_owned())?;
+        case["lesson"] = lesson(contents, name, section).into();
+        case["reading"] = reading;
+        case["name"] = name.into();
         cases.push(case);
     }
     cases.sort_by_key(|case| case["number"].as_u64());
     Ok(cases.into())
+}
+
+/// The page that ends with this case, or else the one with its section.
+fn lesson(contents: &Contents, name: &str, section: &str) -> String {
+    let tag = format!("<div data-case=\"{name}\">");
+    let chapter = contents.chapters.iter().find(|chapter| chapter.markdown.contains(&tag));
+    let (file, _) = split_fragment(section);
+
+    chapter.map_or_else(|| file_of(file.trim_end_matches(".md")), Chapter::file)
 }
 
 /// The address and the title of a section such as `retries.md#at-work`.

@@ -38,9 +38,9 @@ const REPORT = 'reportToTest';
 /** Our pages say when they have shown their content. */
 const READY = 'document.documentElement.dataset.ready === "true"';
 
-/** Starts the browser, with one empty page. */
-export async function browser() {
-  const chromium = new Chromium();
+/** Starts the browser, with one empty page. A `profile` directory outlasts it, for a restart. */
+export async function browser({ profile } = {}) {
+  const chromium = new Chromium(profile);
   try {
     const { targetId } = await chromium.send('Target.createTarget', { url: 'about:blank' });
     const { sessionId } = await chromium.send('Target.attachToTarget', { targetId, flatten: true });
@@ -67,10 +67,10 @@ class Chromium {
   #child;
   #ended;
 
-  constructor() {
+  constructor(profile = this.#folder) {
     // Chromium does not start as root with its sandbox.
     const flags = process.getuid?.() === 0 ? [...FLAGS, '--no-sandbox'] : FLAGS;
-    const child = this.#child = spawn('chromium', [...flags, `--user-data-dir=${this.#folder}`],
+    const child = this.#child = spawn('chromium', [...flags, `--user-data-dir=${profile}`],
       { stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'pipe'] });
     process.on('exit', () => child.kill());
     let said = '', text = '';
@@ -125,6 +125,10 @@ class Chromium {
   }
 }
 
+/** Clicks claim to be this far apart, so that a page doesn't take two for a double click. */
+const CLICK_PAUSE_S = 1;
+const DOUBLE_CLICK_S = 0.1;
+
 /** The codes of the keys that are no letters. */
 const CODES = {
   ArrowLeft: 37, ArrowUp: 38, ArrowRight: 39, ArrowDown: 40, Enter: 13, Escape: 27, Tab: 9,
@@ -139,6 +143,9 @@ class Page {
   #fetches = new Set();
   #waits = 0;
   #isTouch = false;
+  /** How many seconds the times of the pointer's events are ahead of the clock. */
+  #headStart = 0;
+  #pressedAt = 0;
   #chromium;
 
   /** @param {Chromium} chromium @param {string} sessionId */
@@ -263,12 +270,25 @@ class Page {
     await this.drag([[x, y]]);
   }
 
+  /** Clicks twice in quick succession, however long the page or `between` takes. */
+  async doubleClick(x, y, between = () => {}) {
+    await this.click(x, y);
+    await between();
+    const secondAt = this.#pressedAt + DOUBLE_CLICK_S;
+    this.#headStart = secondAt - Date.now() / 1000 - CLICK_PAUSE_S;
+    await this.click(x, y);
+  }
+
   /** Presses at the first point, moves through the others, and releases. */
   async drag([first, ...rest]) {
-    const mouse = (type, [x, y], buttons) =>
-      this.send('Input.dispatchMouseEvent', { type, x, y, button: 'left', buttons, clickCount: 1 });
-    const finger = (type, ...at) =>
-      this.send('Input.dispatchTouchEvent', { type, touchPoints: at.map(([x, y]) => ({ x, y })) });
+    this.#headStart += CLICK_PAUSE_S;
+    const now = () => Date.now() / 1000 + this.#headStart;
+    this.#pressedAt = now();
+
+    const mouse = (type, [x, y], buttons) => this.send('Input.dispatchMouseEvent',
+      { type, x, y, button: 'left', buttons, clickCount: 1, timestamp: now() });
+    const finger = (type, ...at) => this.send('Input.dispatchTouchEvent',
+      { type, touchPoints: at.map(([x, y]) => ({ x, y })), timestamp: now() });
     if (this.#isTouch) {
       // The events are sent together, so that a slow machine cannot turn a tap into a long press.
       const down = finger('touchStart', first);

@@ -1,10 +1,10 @@
-/** The rules of "What broke?": its codes, its reviews and its files. */
+/** The rules of "What broke?": its codes, its reviews and its flashcards. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { ankiFile } from '../../web/cases/anki.js';
 import { encode, newCode, roundOf } from '../../web/cases/code.js';
 import { DAY, dueCases, standings } from '../../web/cases/review.js';
 import { TOPICS } from '../../web/cases/topics.js';
-import { ankiFile, progressFile, readProgress } from '../../web/cases/transfer.js';
 import { numbers as randomBelow } from './random.js';
 import { readAsset } from './tour-assets.js';
 
@@ -15,7 +15,6 @@ const seeded = seed => {
   const below = randomBelow(seed);
   return () => below(2 ** 30) / 2 ** 30;
 };
-const bytesOf = text => new TextEncoder().encode(text);
 
 it('gives a code the same ten cases in every version', () => {
   const expected = ['016J-1ENE', 30, 3, 17, 42, 29, 2, 38, 9, 14, 40];
@@ -40,6 +39,8 @@ it('accepts any spelling of a code, and no typo', () => {
     CODE.toLowerCase(),
     ` ${CODE.replace('-', ' – ')}\n`,
     `file:///a?b=c#round=${CODE}`,
+    `splitbrain · Try the same ten with the code ${CODE}`,
+    `try ${CODE}, it's good`,
   ];
   for (const text of [...spellings, CODE.replaceAll('0', 'O').replaceAll('1', 'l')]) {
     assert.equal(roundOf(text, CASES).code, CODE);
@@ -79,49 +80,6 @@ it('never offers the missed case as its own review', () => {
   const own = CASES.filter(item => item.topic === CASES[0].topic);
   const attempts = own.map(({ number }, minute) => ({ number, minute, isSolved: minute > 0 }));
   assert.deepEqual(dueCases(CASES, attempts, 2 * DAY), [own[1]]);
-});
-
-const PROGRESS = {
-  attempts: [{ number: 3, minute: 29_000_000, isSolved: true }],
-  lessons: { 'raft.html': 'finished' },
-};
-
-it('reads a progress file however an editor has saved it', () => {
-  const text = progressFile(PROGRESS).replaceAll('\n', '\r\n');
-  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
-  for (const bytes of [
-    bytesOf(text),
-    bytesOf(`\ufeff${text}`),
-    utf16,
-    Buffer.from(utf16).swap16(),
-  ]) {
-    assert.deepEqual(readProgress(bytes), PROGRESS);
-  }
-  const released =
-    '{"format":"splitbrain-progress","version":1,"lessons":{"raft.html":"finished"},' +
-    '"answers":[{"case":3,"time":"2025-02-19T21:20:00.000Z","solved":true}]}';
-  assert.deepEqual(readProgress(bytesOf(released)), PROGRESS);
-});
-
-it('names what is wrong with a damaged file', () => {
-  const text = progressFile(PROGRESS);
-  for (const [damaged, cause] of [
-    [text.slice(0, -9), /incomplete/],
-    ['null', /not a progress file/],
-    [text.replace('"version": 1', '"version": 2'), /newer version/],
-    [text.replace('answers', 'other'), /missing/],
-    [text.replace('true', '"yes"'), /answer 1 is damaged/],
-  ])
-    assert.throws(() => readProgress(bytesOf(damaged)), cause);
-  const random = seeded(2);
-  for (let trial = 0; trial < 5000; trial++) {
-    const bytes = bytesOf(text).map(byte => (random() < 0.01 ? random() * 256 : byte));
-    try {
-      assert.ok(readProgress(bytes).attempts.every(({ minute }) => Number.isSafeInteger(minute)));
-    } catch (error) {
-      assert.equal(error.constructor, Error);
-    }
-  }
 });
 
 it('quotes the fields of a flashcard', () => {

@@ -22,11 +22,19 @@ const PREFERENCES = {
   'browser.download.folderList': 2,
   'browser.download.alwaysOpenPanel': false,
   'ui.prefersReducedMotion': 0,
-  // Marionette would relax this, but a reader's Firefox gives each file an origin of its own.
-  'security.fileuri.strict_origin_policy': true,
+  // Marionette would relax the rules that keep the storage of different files apart.
+  'remote.prefs.recommended': false,
+  'browser.aboutwelcome.enabled': false,
+  'browser.startup.homepage_override.mstone': 'ignore',
+  'browser.startup.page': 0,
+  'browser.newtabpage.enabled': false,
+  'termsofuse.bypassNotification': true,
+  'focusmanager.testmode': true,
 };
 /** This limit only serves to end a test that has failed. */
 const WAIT_MAX_MS = 120_000;
+/** The pages would take two quicker clicks for a double click. */
+const CLICK_PAUSE_MS = 550;
 
 /** Waits until a function returns something truthy, and returns that. */
 export async function eventually(what, look) {
@@ -38,30 +46,37 @@ export async function eventually(what, look) {
   throw new Error(`never: ${what}`);
 }
 
-/** Starts the browser, which saves downloads in the given directory. */
-export async function firefox(downloads) {
-  const profile = mkdtempSync(join(tmpdir(), 'splitbrain-firefox-'));
+/**
+ * Starts the browser, which saves downloads in the given directory. A `profile` directory outlasts
+ * it, for a restart.
+ */
+export async function firefox(downloads, options = {}) {
+  const home = mkdtempSync(join(tmpdir(), 'splitbrain-firefox-'));
+  const { profile = home } = options;
   const lines = Object.entries({ ...PREFERENCES, 'browser.download.dir': downloads })
     .map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`);
   writeFileSync(join(profile, 'user.js'), lines.join(''));
   const flags = ['--headless', '--marionette', '--offline', '--no-remote', '--profile', profile];
-  const child = spawn('firefox', flags, { stdio: 'ignore', env: { ...process.env, HOME: profile } });
+  const child = spawn('firefox', flags, { stdio: 'ignore', env: { ...process.env, HOME: home } });
   process.on('exit', () => child.kill());
   await once(child, 'spawn');
   const ended = once(child, 'close');
-  const close = async () => {
-    child.kill();
+  const cleanUp = async () => {
     await ended;
-    rmSync(profile, { recursive: true, force: true, maxRetries: 5 });
+    rmSync(home, { recursive: true, force: true, maxRetries: 5 });
   };
   try {
     const file = join(profile, 'MarionetteActivePort');
     const port = await eventually(file, () => existsSync(file) && Number(readFileSync(file)));
-    const send = await marionette(port);
+    const command = await marionette(port);
+    const send = (name, parameters) => command(`WebDriver:${name}`, parameters);
+    // Unlike a signal, this lets Firefox finish writing its profile.
+    const close = () => command('Marionette:Quit', {}).catch(() => child.kill()).then(cleanUp);
     await send('NewSession', { timeouts: { script: WAIT_MAX_MS } });
     return Object.assign(new Page(), { send, close });
   } catch (error) {
-    await close();
+    child.kill();
+    await cleanUp();
     throw error;
   }
 }
@@ -86,15 +101,17 @@ async function marionette(port) {
   // Firefox greets us first.
   await receive();
   return async (command, parameters) => {
-    const text = JSON.stringify([0, ++id, `WebDriver:${command}`, parameters]);
+    const text = JSON.stringify([0, ++id, command, parameters]);
     socket.write(`${Buffer.byteLength(text)}:${text}`);
     const [, , error, result] = await receive();
     if (error) throw new Error(`${error.message}: ${text}`);
-    return result?.value;
+    return Array.isArray(result) ? result : result?.value;
   };
 }
 
 class Page {
+  #clickedAt = 0;
+
   async open(url) {
     await this.send('Navigate', { url });
     await this.until('document.documentElement.dataset.ready');
@@ -116,16 +133,33 @@ class Page {
     }
   }
 
+  frame() {
+    return this.until('true');
+  }
+
+  /** Acts in a new tab, and returns to this one. */
+  async inAnotherTab(act) {
+    const own = await this.send('GetWindowHandle', {});
+    await this.send('NewWindow', { type: 'tab' });
+    const handles = await this.send('GetWindowHandles', {});
+
+    await this.send('SwitchToWindow', { handle: handles.find(handle => handle !== own) });
+    await act();
+    await this.send('SwitchToWindow', { handle: own });
+  }
+
   size(width, height) {
     return this.send('SetWindowRect', { width, height });
   }
 
-  click(x, y) {
+  async click(x, y) {
     const actions = [
+      { type: 'pause', duration: Math.max(0, this.#clickedAt + CLICK_PAUSE_MS - Date.now()) },
       { type: 'pointerMove', x: Math.round(x), y: Math.round(y) },
       { type: 'pointerDown', button: 0 },
       { type: 'pointerUp', button: 0 },
     ];
-    return this.send('PerformActions', { actions: [{ type: 'pointer', id: 'mouse', actions }] });
+    await this.send('PerformActions', { actions: [{ type: 'pointer', id: 'mouse', actions }] });
+    this.#clickedAt = Date.now();
   }
 }

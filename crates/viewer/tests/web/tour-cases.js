@@ -1,19 +1,20 @@
 /** Plays "What broke?" from disk. `cargo xtask tour --play` runs these tests. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { encode, roundOf } from '../../web/cases/code.js';
 import { browser } from './browser.js';
-import { eventually, firefox } from './firefox.js';
-import { TOUR, readAsset } from './tour-assets.js';
+import {
+  CASES, MAIN, answer, downloaded, importFile, pickFix, pickWrongStep, shownCase, shows, stepOf,
+} from './case-reader.js';
+import { firefox } from './firefox.js';
+import { TOUR } from './tour-assets.js';
 import { find, press, violations } from './tour-reader.js';
 
-const CASES = readAsset('cases');
 const CODE = encode(1234, 46);
 const ROUND = roundOf(CODE, CASES).cases;
-const MAIN = find('main');
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 for (const start of [browser, firefox])
@@ -35,117 +36,121 @@ for (const start of [browser, firefox])
     });
 
     const open = name => page.open(new URL(name, TOUR).href);
-    const shows = text => page.until(`${MAIN}.innerText.includes(${JSON.stringify(text)})`);
-    const shownCase = async () => {
-      await page.until(find('.case .diagram button'));
-      const number = await page.run(`Number(${find('.case')}.dataset.number)`);
-      return CASES.find(item => item.number === number);
-    };
+    const reload = () => page.follow(() => page.send('Page.reload'));
     async function check() {
       assert.ok(await page.run('document.documentElement.scrollWidth <= innerWidth'), 'too wide');
       if (!isChromium) return;
       await page.run('document.getAnimations().forEach(animation => animation.finish())');
       assert.deepEqual(await violations(page), []);
     }
-    /** Picks the right step, and either the right fix or a wrong one. */
-    async function answer(isSolved) {
-      const item = await shownCase();
-      const [step] = isSolved || item.mistakes.length ? item.mistakes : item.choices;
-      if (step === undefined) await press(page, MAIN, 'Nothing is broken');
-      else await press(page, `${find('.diagram ol')}.children[${step}]`, '');
-      if (!item.mistakes.length) return shows('nothing is broken');
-      const fix = item.fixes.find(({ isCorrect }) => isCorrect === isSolved);
-      await press(page, find('.case .fixes'), fix.text.replaceAll('`', ''));
-      return shows(isSolved ? 'This works' : 'This fails');
-    }
-    async function downloaded(button, name) {
-      await press(page, MAIN, button);
-      await eventually(name, () => existsSync(join(folder, name)));
-      return readFileSync(join(folder, name), 'utf8');
-    }
-    const importFile = (name, text) =>
-      page.run(`{
-    const transfer = new DataTransfer();
-    transfer.items.add(new File([${JSON.stringify(text)}], ${JSON.stringify(name)}));
-    const picker = ${find('[type=file]')};
-    picker.files = transfer.files;
-    picker.dispatchEvent(new Event('change'));
-  }`);
 
     it('plays a round from its code, survives a reload, and shows the result on the map', async () => {
       await open(`what-broke.html#round=${CODE}`);
       for (const [index, item] of ROUND.entries()) {
-        assert.equal(await shownCase(), item);
+        assert.equal(await shownCase(page), item);
         if (index < 2) await check();
-        await answer(index > 0);
+        await answer(page, index > 0);
         if (index < 2) await check();
-        if (index === 4 && isChromium) await open(`what-broke.html#round=${CODE}`);
-        else await press(page, MAIN, index < 9 ? 'Next case' : 'See your result');
+        if (index === 4 && isChromium) await reload();
+        await press(page, MAIN, index < 9 ? 'Next case' : 'See your result');
       }
-      for (const text of ['9 of 10 solved', CODE, ROUND[0].reading.title]) await shows(text);
+      for (const text of ['9 of 10 solved', CODE, ROUND[0].reading.title]) await shows(page, text);
       await check();
       await open('index.html');
-      await shows('Review in 2 days');
+      await shows(page, 'Review in 2 days');
       await page.until(find('.map .star'));
     });
 
     if (!isChromium) return;
 
-    it('keeps its progress through an export, a damaged file and an import', async () => {
-      await open('what-broke.html');
-      await check();
-      const saved = await downloaded('Export progress', 'splitbrain-progress.json');
-      assert.match(await downloaded('Export for Anki', 'splitbrain-anki.txt'), /\tretries\n/);
-      await importFile('<img src=x>.json', saved.slice(0, -20));
-      await shows('Could not import <img src=x>.json, because it is incomplete');
-      await shows('Review in 2 days');
-      await page.run('localStorage.clear()');
+    it('exports flashcards, and rejects a damaged file or code', async () => {
+      const saved = (button, name) => downloaded(page, button, folder, name);
       await open('what-broke.html#round=<b>');
-      await shows('A code has eight letters and digits');
-      for (const count of [10, 0]) {
-        await importFile('progress.json', saved);
-        await shows(`Added ${count} answers`);
-      }
-      await shows('Review in 2 days');
+      await shows(page, 'A code has eight letters and digits');
+      await check();
+      assert.match(await saved('Export for Anki', 'splitbrain-anki.txt'), /\tretries\n/);
+
+      const progress = await saved('Export progress', 'splitbrain-progress.json');
+      await importFile(page, '<img src=x>.json', progress.slice(0, -20));
+      await shows(page, 'Could not import <img src=x>.json, because it is incomplete');
+      await importFile(page, 'progress.json', progress);
+      await shows(page, 'This file adds nothing');
+      await shows(page, 'Review in 2 days');
     });
 
-    it('offers another case of the missed idea two days later', async () => {
-      await page.run(`Date.now = () => ${Date.now() + 2 * DAY_MS}; location.hash = ''`);
+    it('reviews the missed idea two days later, and keeps the result', async () => {
+      const source = `Date.now = () => ${Date.now() + 2 * DAY_MS}`;
+      await page.send('Page.addScriptToEvaluateOnNewDocument', { source });
+      await open('what-broke.html');
       await press(page, MAIN, 'Review 1 idea');
-      const item = await shownCase();
+      const item = await shownCase(page);
       assert.ok(item.topic === ROUND[0].topic && !ROUND.includes(item));
-      await answer(true);
+      await answer(page, false);
       await press(page, MAIN, 'See your result');
-      await press(page, MAIN, 'Your progress');
-      await shows('Review in 7 days');
+
+      await page.follow(() => press(page, find('.result'), item.reading.title));
+      await page.follow(() => page.run('history.back()'));
+      for (const text of ['0 of 1 solved', item.reading.title]) await shows(page, text);
     });
 
-    it('keeps a wrong step through a reload, and a paused round through another one', async () => {
-      const [paused, other] = [1, 2].map(seed => `what-broke.html#round=${encode(seed, 46)}`);
-      await open(paused);
-      const item = await shownCase();
-      const wrong = item.choices.find(step => !item.mistakes.includes(step));
-      await press(page, `${find('.diagram ol')}.children[${wrong}]`, '');
-      await shows('Your pick');
-      await open(other);
-      await answer(true);
-      await open(paused);
-      await shows('Case 2 of 10');
+    it('returns to the fixes after a wrong step, and lists every round', async () => {
+      await open(`what-broke.html#round=${encode(1, 46)}`);
+      const item = await pickWrongStep(page);
+      await reload();
+      await shows(page, 'Which change fixes it?');
+
+      await press(page, MAIN, 'Pause');
+      await press(page, MAIN, 'Continue your round');
+      await pickFix(page, item, true);
+      await shows(page, 'The case counts as missed');
       assert.equal(await page.run(`${find('.position i')}.dataset.solved`), 'false');
+
+      await press(page, MAIN, 'Pause');
+      await page.until(find('.rounds'));
+      await page.run(`${find('.rounds')}.open = true`);
+      await check();
+      await press(page, MAIN, `Round ${CODE}`);
+      await shows(page, '9 of 10 solved');
+    });
+
+    it('counts no answer to a case that another tab has answered', async () => {
+      const code = encode(2, 46);
+      const answers = () => page.run(`localStorage.getItem('splitbrain-cases')`);
+      await open(`what-broke.html#round=${code}`);
+      const item = await shownCase(page);
+      const before = await answers();
+
+      // A page gets no event for this, just like a tab that is frozen in the background.
+      const round = JSON.stringify({ playedAt: 1, position: 1, marks: [true] });
+      await page.run(`localStorage.setItem('splitbrain-round/${code}', '${round}')`);
+      await press(page, stepOf(item.choices.find(step => !item.mistakes.includes(step))), '');
+      await shows(page, 'Case 2 of 10');
+      assert.equal(await answers(), before);
+    });
+
+    it("marks one mistake in a lesson's case, and keeps the step through a reload", async () => {
+      await open('request-path.html');
+      const item = await pickWrongStep(page);
+      await reload();
+      await shows(page, 'Which change fixes it?');
+
+      const timeline = await page.run(`${find('.diagram')}.innerText`);
+      assert.ok(item.mistakes.length > 1);
+      assert.equal(timeline.match(/The mistake/g).length, 1);
     });
 
     it("plays a lesson's case by keyboard", async () => {
       await open('retries.html');
-      const item = await shownCase();
+      const item = await shownCase(page);
       await page.run(`${find('.case button')}.focus()`);
       for (let tabs = item.choices.indexOf(item.mistakes[0]); tabs > 0; tabs--)
         await page.press('Tab');
       await page.press('Enter');
-      await shows("That's it");
+      await shows(page, "That's it");
       for (let tabs = item.fixes.findIndex(fix => fix.isCorrect); tabs >= 0; tabs--)
         await page.press('Tab');
       await page.press('Enter');
-      await shows('This works');
+      await shows(page, 'This works');
       assert.deepEqual(page.problems, []);
     });
   });

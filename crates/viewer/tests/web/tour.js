@@ -85,7 +85,7 @@ for (const start of [chromium, firefox]) describe(start.name, () => {
     assert.deepEqual(await states(), ['path', 'started', 'new']);
     if (start === firefox) return;
     await page.run('void (window.confirm = () => true)');
-    await page.follow(() => page.run(`${find('.map-key button')}.click()`));
+    await page.follow(() => press(page, MAIN, 'Mark all as unread'));
     assert.deepEqual(await states(), ['new', 'new', 'new']);
   });
 

@@ -1,10 +1,15 @@
 /** One case: the reader picks the step that went wrong, chooses a fix, and watches it run. */
 import { fill, h } from '../dom.js';
-import { addAttempts, currentMinute } from './attempts.js';
 import { timeline, withCode } from './timeline.js';
 import { TOPICS } from './topics.js';
 
-/** @typedef {{ onAnswer?: (isSolved: boolean) => void, next?: HTMLElement }} Options */
+/**
+ * @typedef {object} Options
+ * @property {CasePicks} picks What the reader has chosen on an earlier visit.
+ * @property {(picks: CasePicks, isSolved?: boolean) => boolean} save Gets each choice, with the
+ * result if that choice decides it. Returns whether the choice counts.
+ * @property {HTMLElement} [next] Is shown once the case is answered.
+ */
 
 /** The choice of a reader who thinks that nothing is broken. */
 const NOTHING = -1;
@@ -17,8 +22,8 @@ export class CaseView {
   /** @type {CaseFix | undefined} */
   #fix;
 
-  /** `next` is shown once the case is answered. @param {Case} item @param {Options} [options] */
-  constructor(item, options = {}) {
+  /** @param {Case} item @param {Options} options */
+  constructor(item, options) {
     this.item = item;
     this.options = options;
     const story = h(
@@ -32,7 +37,12 @@ export class CaseView {
       { className: 'case', 'data-number': item.number },
       h('div', { className: 'layout' }, story, this.#prompt, this.#picture, this.#actions),
     );
-    this.#askForStep();
+
+    const { step, fix } = options.picks;
+    this.#step = step ?? NOTHING;
+    this.#fix = fix === undefined ? undefined : item.fixes[fix];
+    if (step === undefined) this.#askForStep();
+    else this.#showNextPart();
   }
 
   get #isBroken() {
@@ -48,9 +58,9 @@ export class CaseView {
     const onChoose = step => {
       this.#step = step;
       // The right step is about to be shown, so a reload must not undo the miss.
-      if (!this.#isStepRight) this.#record(false);
-      if (this.#isBroken) this.#askForFix();
-      else this.#finish();
+      const isDecided = !this.#isStepRight || !this.#isBroken;
+      const isSolved = isDecided ? this.#isStepRight : undefined;
+      if (this.options.save({ step }, isSolved)) this.#showNextPart();
     };
     fill(
       this.#prompt,
@@ -66,6 +76,11 @@ export class CaseView {
       this.#actions,
       h('button', { type: 'button', onclick: () => onChoose(NOTHING) }, 'Nothing is broken'),
     );
+  }
+
+  #showNextPart() {
+    if (this.#isBroken && !this.#fix) this.#askForFix();
+    else this.#show(this.#fix);
   }
 
   #askForFix() {
@@ -86,17 +101,12 @@ export class CaseView {
     this.#focus();
   }
 
-  /** @param {CaseFix} [fix] */
+  /** @param {CaseFix} fix */
   #finish(fix) {
     this.#fix = fix;
-    if (this.#isStepRight) this.#record(fix?.isCorrect ?? true);
-    this.#show(fix);
-  }
-
-  /** @param {boolean} isSolved */
-  #record(isSolved) {
-    addAttempts([{ number: this.item.number, minute: currentMinute(), isSolved }]);
-    this.options.onAnswer?.(isSolved);
+    const picks = { step: this.#step, fix: this.item.fixes.indexOf(fix) };
+    const isSolved = this.#isStepRight ? fix.isCorrect : undefined;
+    if (this.options.save(picks, isSolved)) this.#showNextPart();
   }
 
   /** Plays the run with a fix, or shows the original one. @param {CaseFix} [shown] */
@@ -120,12 +130,7 @@ export class CaseView {
       const own = fix === this.#fix && h('i', null, ' (your pick)');
       return tab([fix.isCorrect ? '✓ ' : '✗ ', withCode(fix.text), own], fix);
     });
-    // In a round, coming back from the lesson would skip to the next case.
-    const link = h(
-      'a',
-      { href: reading.href, target: this.options.next ? '_blank' : null },
-      reading.title,
-    );
+    const link = h('a', { href: reading.href }, reading.title);
     const isHalfRight = shown?.isCorrect && shown === this.#fix && !this.#isStepRight;
     fill(
       this.#prompt,
@@ -160,7 +165,10 @@ export class CaseView {
 
   #showOriginal() {
     const marks = new Map([[this.#step, 'wrong']]);
-    for (const step of this.item.mistakes) marks.set(step, 'right');
+    const { mistakes } = this.item;
+    for (const step of mistakes) marks.set(step, 'related');
+    // Any of them is a right answer, but there is only one mistake.
+    if (this.#isBroken) marks.set(this.#isStepRight ? this.#step : mistakes[0], 'right');
     fill(this.#picture, timeline(this.item.run, { marks, hasState: true }));
   }
 

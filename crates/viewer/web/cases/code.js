@@ -4,7 +4,7 @@
  */
 import { TOPICS } from './topics.js';
 
-export const ROUND_LENGTH = 10;
+const ROUND_LENGTH = 10;
 /** Crockford's Base32, which has no letters that look like digits. */
 const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const BASE = ALPHABET.length;
@@ -31,22 +31,30 @@ export function encode(seed, newest) {
   return `${code.slice(0, 4)}-${code.slice(4)}`;
 }
 
-/** Accepts any spelling of a code, or a link or sentence that ends in one. @param {string} text */
+/** Accepts any spelling of a code, or a link or sentence that has one. @param {string} text */
 function decode(text) {
-  const typed = text.split(/[=:]/).at(-1)?.normalize('NFKC').toUpperCase() ?? '';
-  const plain = typed
-    .replace(/[\s\p{P}]/gu, '')
-    .replace(/O/g, '0')
-    .replace(/[IL]/g, '1');
-  const isWellFormed =
-    plain.length === CODE_LENGTH && [...plain].every(it => ALPHABET.includes(it));
-  if (!isWellFormed) throw new Error('A code has eight letters and digits, such as 016J-1ENE.');
+  const upper = text.normalize('NFKC').toUpperCase();
+  const words = upper.replace(/O/g, '0').replace(/[IL]/g, '1').match(/[0-9A-Z]+/g) ?? [];
+  const halves = words.flatMap((word, index) => (word.length === 4 ? word + words[index + 1] : []));
+  const candidates = [words.join(''), ...words, ...halves].filter(
+    plain => plain.length === CODE_LENGTH && [...plain].every(digit => ALPHABET.includes(digit)),
+  );
+  if (candidates.length === 0) {
+    throw new Error('A code has eight letters and digits, such as 016J-1ENE.');
+  }
+
+  // Ordinary words can look like a code too, but fail the checksum.
+  const round = candidates.map(readDigits).findLast(Boolean);
+  if (!round) throw new Error('This code has a typo. Check each character.');
+  return round;
+}
+
+/** Returns nothing if the checksum is wrong. @param {string} plain */
+function readDigits(plain) {
   const seed = valueOf(plain.slice(0, 4));
   const newest = valueOf(plain.slice(4, 6));
   const code = encode(seed, newest);
-  if (code.replace('-', '') !== plain)
-    throw new Error('This code has a typo. Check each character.');
-  return { code, seed, newest };
+  return code.replace('-', '') === plain ? { code, seed, newest } : undefined;
 }
 
 /**

@@ -40,7 +40,7 @@ export function markStations(cases, attempts) {
     const missedAt = own.findLast(attempt => !attempt.isSolved)?.minute ?? -Infinity;
     return own.some(attempt => attempt.minute > missedAt + DAY);
   });
-  const pages = new Set(solved.map(item => item.reading.href.split('#')[0]));
+  const pages = new Set(solved.map(item => item.lesson));
   for (const station of document.querySelectorAll('.map [data-page]')) {
     station.querySelector('.star')?.remove();
     if (!pages.has(station.getAttribute('data-page') ?? '')) continue;

@@ -2,7 +2,8 @@
 import { refusal } from '../api.js';
 import { fill, h } from '../dom.js';
 import { asset } from '../site/assets.js';
-import { currentMinute, savedAttempts } from './attempts.js';
+import { onStoreChange, store } from '../stage/storage.js';
+import { addAttempt, currentMinute, savedAttempts } from './attempts.js';
 import { CaseView } from './case.js';
 import { markStations, masteryList } from './mastery.js';
 import { Quiz } from './quiz.js';
@@ -15,16 +16,31 @@ export async function enableCases() {
     /** @type {Case[]} */
     const cases = await asset('cases');
     const own = cases.find(item => item.name === element.dataset.case);
-    if (own) fill(element, new CaseView(own).element);
+    if (own) fill(element, lessonCase(own));
     else if ('quiz' in element.dataset) new Quiz(element, cases);
     else {
       showMastery(element, cases);
-      // After Back, the browser may show the page as it was left.
-      addEventListener('pageshow', () => showMastery(element, cases));
+      onStoreChange(() => showMastery(element, cases));
     }
   } catch (error) {
     fill(element, h('p', { role: 'status' }, refusal(error)));
   }
+}
+
+/** A reload returns to the choice of a fix. After that, it starts afresh. @param {Case} item */
+function lessonCase(item) {
+  const key = `case/${item.number}`;
+  const savedStep = store.get(key);
+
+  /** @type {import('./case.js').Options['save']} */
+  const save = ({ step, fix }, isSolved) => {
+    const awaitsFix = item.mistakes.length > 0 && fix === undefined;
+    store.set(key, awaitsFix ? String(step) : '');
+    if (isSolved !== undefined) addAttempt(item, isSolved);
+    return true;
+  };
+
+  return new CaseView(item, { picks: savedStep ? { step: Number(savedStep) } : {}, save }).element;
 }
 
 /** @type {(element: HTMLElement, cases: Case[]) => void} */

@@ -1,85 +1,118 @@
 /** The test's page. Its address says whether it shows the start, a round or a review. */
 import { fill, h } from '../dom.js';
-import { canSave, currentMinute, savedAttempts } from './attempts.js';
+import { progressButtons } from '../progress/buttons.js';
+import { onStoreChange } from '../stage/storage.js';
+import { exportCards } from './anki.js';
+import { addAttempt, currentMinute, savedAttempts } from './attempts.js';
 import { CaseView } from './case.js';
-import { ROUND_LENGTH, newCode, roundOf } from './code.js';
-import { fileButtons } from './files.js';
-import { masteryList } from './mastery.js';
+import { newCode } from './code.js';
 import { result } from './result.js';
 import { dueCases } from './review.js';
-import { addMark, latestCode, marksOf } from './rounds.js';
+import { Round } from './rounds.js';
+import { codeForm, linkButton, overview, problemWith } from './start.js';
 
 export class Quiz {
+  /** Brings what is shown up to date with the store. @type {() => void} */
+  #refresh = () => {};
+
   /** @param {HTMLElement} element @param {Case[]} cases */
   constructor(element, cases) {
     this.element = element;
     this.cases = cases;
     addEventListener('hashchange', () => this.#route());
+    onStoreChange(() => this.#refresh());
     this.#route();
   }
 
   #route() {
+    const { cases } = this;
     const address = new URLSearchParams(location.hash.slice(1));
     const code = address.get('round');
-    const due = dueCases(this.cases, savedAttempts(), currentMinute());
+
     if (code === 'new') {
-      location.replace(`#round=${newCode(this.cases, savedAttempts(), Math.random)}`);
+      location.replace(`#round=${newCode(cases, savedAttempts(), Math.random)}`);
     } else if (code !== null) {
-      const problem = this.#problemWith(code);
-      if (problem) this.#showStart(code, problem);
-      else this.#resume(roundOf(code, this.cases));
-    } else if (address.has('review') && due.length) this.#play(due, []);
-    else this.#showStart();
-  }
-
-  /** @param {string} code */
-  #problemWith(code) {
-    try {
-      roundOf(code, this.cases);
-      return '';
-    } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      if (problemWith(code, cases)) this.#showStart(code);
+      else this.#play(Round.ofCode(code, cases));
+    } else if (address.has('review')) {
+      location.replace(this.#nextReview()?.href ?? '#');
+    } else {
+      const review = Round.all(cases).find(round => round.href === location.hash);
+      if (review) this.#play(review);
+      else this.#showStart();
     }
   }
 
-  /**
-   * A reload, or a visit to a lesson, keeps the answers.
-   * @param {{ code: string, cases: Case[] }} round
-   */
-  #resume({ code, cases }) {
-    this.#play(cases, marksOf(code).slice(0, cases.length), code);
+  #nextReview() {
+    const paused = Round.all(this.cases).find(round => !round.code && !round.isFinished);
+    if (paused) return paused;
+
+    const due = dueCases(this.cases, savedAttempts(), currentMinute());
+    return due.length > 0 ? Round.startReview(due) : undefined;
   }
 
-  /** @param {Case[]} cases @param {boolean[]} marks @param {string} [code] */
-  #play(cases, marks, code) {
-    const position = marks.length;
-    if (position === cases.length) {
-      const answers = cases.map((item, index) => ({ item, isSolved: marks[index] }));
-      const links = [
-        linkButton('#round=new', 'Start a new round'),
-        h('a', { href: '#' }, 'Your progress'),
-      ];
-      this.#show(result(answers, code), h('p', { className: 'buttons' }, links));
-      return;
-    }
-    const dots = cases.map((_, index) => h('i', { 'data-solved': marks[index] }));
-    /** @param {boolean} isSolved */
-    const onAnswer = isSolved => {
-      marks.push(isSolved);
-      dots[position].dataset.solved = String(isSolved);
-      if (code) addMark(code, position, isSolved);
+  /** @param {Round} round */
+  #play(round) {
+    if (round.isFinished) this.#showResult(round);
+    else this.#showCase(round);
+  }
+
+  /** @param {Round} round */
+  #showCase(round) {
+    const { position, marks, step, fix } = round.saved;
+    const item = round.cases[position];
+    const dots = round.cases.map((_, index) => h('i', { 'data-solved': marks[index] }));
+
+    // A click in a tab that has fallen behind another one only makes it catch up.
+    let shown = JSON.stringify(round.saved);
+    const catchUp = () => {
+      const isBehind = shown !== JSON.stringify(round.saved);
+      if (isBehind) this.#play(round);
+      return isBehind;
     };
-    const advance = () => (code ? this.#resume({ code, cases }) : this.#play(cases, marks));
-    const label = position + 1 < cases.length ? 'Next case' : 'See your result';
+
+    /** @type {import('./case.js').Options['save']} */
+    const save = (picks, isSolved) => {
+      if (catchUp()) return false;
+
+      const isFirstAnswer = isSolved !== undefined && marks.length === position;
+      if (isFirstAnswer) {
+        marks.push(isSolved);
+        dots[position].dataset.solved = String(isSolved);
+        addAttempt(item, isSolved);
+      }
+      round.save({ ...picks, marks });
+      shown = JSON.stringify(round.saved);
+      return true;
+    };
+
+    const advance = () => {
+      if (catchUp()) return;
+      round.save({ position: position + 1, step: undefined, fix: undefined });
+      this.#play(round);
+    };
+
+    const { length } = round.cases;
+    const label = position + 1 < length ? 'Next case' : 'See your result';
     const next = h('button', { type: 'button', className: 'primary', onclick: advance }, label);
-    const header = h(
-      'div',
-      { className: 'position' },
-      h('h2', { tabIndex: -1 }, `${code ? 'Case' : 'Review'} ${position + 1} of ${cases.length}`),
+    const header = h('div', { className: 'position' },
+      h('h2', { tabIndex: -1 }, `${round.code ? 'Case' : 'Review'} ${position + 1} of ${length}`),
       h('span', { ariaHidden: 'true' }, dots),
-      h('a', { href: '#' }, 'Pause'),
-    );
-    this.#show(header, new CaseView(cases[position], { onAnswer, next }).element);
+      h('a', { href: '#' }, 'Pause'));
+
+    this.#refresh = catchUp;
+    this.#show(header, new CaseView(item, { picks: { step, fix }, save, next }).element);
+  }
+
+  /** @param {Round} round */
+  #showResult({ cases, code, saved }) {
+    const answers = cases.map((item, index) => ({ item, isSolved: saved.marks[index] }));
+    const links = h('p', { className: 'buttons' },
+      linkButton('#round=new', 'Start a new round'),
+      h('a', { href: '#' }, 'Your progress'));
+
+    this.#refresh = () => {};
+    this.#show(result(answers, code), links);
   }
 
   /** @param {HTMLElement[]} parts */
@@ -90,70 +123,17 @@ export class Quiz {
     this.element.querySelector('h2')?.focus({ preventScroll: true });
   }
 
-  #showStart(typed = '', problem = '') {
+  /** @param {string} [invalidCode] */
+  #showStart(invalidCode) {
+    const summary = h('div');
+    this.#refresh = () => fill(summary, overview(this.cases));
+    this.#refresh();
+
+    const anki = h('button', { type: 'button' }, 'Export for Anki');
+    const files = progressButtons(anki);
+    anki.addEventListener('click', async () => fill(files.status, await exportCards()));
+
     document.body.classList.remove('in-round');
-    const overview = h('div');
-    const refresh = () => {
-      const attempts = savedAttempts();
-      fill(
-        overview,
-        h('p', { className: 'buttons' }, this.#startButtons(attempts)),
-        masteryList(this.cases, attempts),
-      );
-    };
-    refresh();
-    const warning =
-      !canSave() &&
-      h(
-        'p',
-        null,
-        h('b', null, 'This browser blocks storage,'),
-        ' so export your progress before you leave.',
-      );
-    fill(this.element, warning, overview, this.#codeForm(typed, problem), fileButtons(refresh));
-  }
-
-  /** @param {Attempt[]} attempts */
-  #startButtons(attempts) {
-    const due = dueCases(this.cases, attempts, currentMinute()).length;
-    const code = latestCode() ?? '';
-    const isKnown = !this.#problemWith(code);
-    const isPaused = isKnown && marksOf(code).length < ROUND_LENGTH;
-    return [
-      isPaused && linkButton(`#round=${code}`, 'Continue your round'),
-      due > 0 && linkButton('#review', `Review ${due} ${due === 1 ? 'idea' : 'ideas'}`),
-      isPaused
-        ? h('a', { href: '#round=new' }, 'Start another round')
-        : linkButton('#round=new', 'Start a round'),
-      isKnown && !isPaused && h('a', { href: `#round=${code}` }, 'Your last result'),
-    ];
-  }
-
-  /** @param {string} typed @param {string} problem */
-  #codeForm(typed, problem) {
-    const input = h('input', {
-      value: typed.slice(0, 200),
-      maxLength: 200,
-      size: 12,
-      autocomplete: 'off',
-      spellcheck: false,
-    });
-    const status = h('p', { role: 'alert' }, problem);
-    /** @param {Event} event */
-    const onsubmit = event => {
-      event.preventDefault();
-      fill(status, this.#problemWith(input.value));
-      if (!status.textContent) location.hash = `round=${roundOf(input.value, this.cases).code}`;
-    };
-    return h(
-      'form',
-      { className: 'buttons', onsubmit },
-      h('label', null, "A colleague's code ", input),
-      h('button', null, 'Play their round'),
-      status,
-    );
+    fill(this.element, summary, codeForm(this.cases, invalidCode), files.element);
   }
 }
-
-/** @type {(href: string, label: string) => HTMLElement} */
-const linkButton = (href, label) => h('a', { href, className: 'primary' }, label);

@@ -9,12 +9,12 @@ export const withCode = text =>
  * @typedef {object} Options
  * @property {number[]} [choices] The steps that can be clicked.
  * @property {(index: number) => void} [onChoose]
- * @property {Map<number, string>} [marks] `right` or `wrong`, for the steps that have been judged.
+ * @property {Map<number, string>} [marks] A key of `MARKS` for each step that has been judged.
  * @property {boolean} [isPlayed] Whether the steps appear one by one.
  * @property {boolean} [hasState]
  */
 
-const MARKS = { right: 'The mistake', wrong: 'Your pick' };
+const MARKS = { right: 'The mistake', related: 'Same mistake', wrong: 'Your pick' };
 
 /** @type {(run: CaseRun, options: Options) => HTMLElement} */
 export function timeline(run, { choices = [], onChoose, marks, isPlayed, hasState }) {

@@ -26,6 +26,8 @@ interface Case {
   name: string;
   number: number;
   topic: string;
+  /** The page that ends with this case, or else the one that explains it. */
+  lesson: string;
   reading: { href: string; title: string };
   complaint: string;
   background: string;
@@ -42,6 +44,24 @@ interface Attempt {
   number: number;
   minute: number;
   isSolved: boolean;
+}
+
+/** The indexes of the step and the fix that the reader has chosen so far. */
+interface CasePicks {
+  step?: number;
+  fix?: number;
+}
+
+/** A round or a review in the store, with the picks for its current case. */
+interface SavedRound extends CasePicks {
+  /** The time of the last click, in milliseconds since 1970. */
+  playedAt: number;
+  /** How many cases the reader has left behind. */
+  position: number;
+  /** Whether each case was solved. A wrong step already decides the current one. */
+  marks: boolean[];
+  /** The numbers of a review's cases. */
+  cases?: number[];
 }
 
 interface Standing {

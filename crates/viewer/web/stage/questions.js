@@ -1,6 +1,6 @@
 /** The prediction that a figure asks for before it plays. */
 import { h, set } from '../dom.js';
-import { remembered } from './storage.js';
+import { store } from './storage.js';
 
 /**
  * What a prediction needs of a player.
@@ -19,8 +19,8 @@ export const marked = text =>
 export function prediction(player, play) {
   const { predict } = player.film.lesson;
   if (!predict) return null;
-  const storageKey = `splitbrain-prediction/${predict.question}`;
-  player.guess = predict.choices.indexOf(remembered(storageKey) ?? '');
+  const storageKey = `prediction/${predict.question}`;
+  player.guess = predict.choices.indexOf(store.get(storageKey));
   const buttons = predict.choices.map((text, nth) =>
     h(
       'button',
@@ -28,7 +28,7 @@ export function prediction(player, play) {
         type: 'button',
         onclick() {
           player.guess = nth;
-          remembered(storageKey, text);
+          store.set(storageKey, text);
           play();
         },
       },

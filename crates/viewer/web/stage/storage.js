@@ -1,30 +1,77 @@
-/** Keeps small values between visits. */
+/**
+ * The one store for everything that a reader earns. Keys and values are strings.
+ * progress/records.js lists the keys, and progress/open.js decides where they are kept.
+ */
 
-/** The longest time for which browsers keep a cookie. */
-const COOKIE_AGE_S = 400 * 24 * 60 * 60;
+/** Other pages on disk may share our local storage. */
+const PREFIX = 'splitbrain-';
+const CHANGE = 'progresschange';
 
 /**
- * Firefox gives each file on disk its own local storage, but shares a directory's cookies.
- * @type {(key: string, value: string) => void}
+ * @typedef {object} Store
+ * @property {(key: string) => string} get Returns '' if there is no such key.
+ * @property {(key: string, value: string) => void} set An empty value removes the key.
+ * @property {(prefix: string) => string[]} keys
+ * @property {boolean} isSaving Whether the values will outlast this page.
  */
-export function shareOnDisk(key, value) {
-  if (location.protocol !== 'file:') return;
-  document.cookie = `${key}=${value}; max-age=${COOKIE_AGE_S}; samesite=strict`;
+
+/** @implements {Store} */
+class LocalStore {
+  /** What a blocked or full storage has rejected. @type {Map<string, string>} */
+  #unsaved = new Map();
+
+  get isSaving() {
+    return this.#unsaved.size === 0;
+  }
+
+  /** @param {string} key */
+  get(key) {
+    try {
+      return this.#unsaved.get(key) ?? localStorage.getItem(PREFIX + key) ?? '';
+    } catch {
+      return '';
+    }
+  }
+
+  /** @param {string} key @param {string} value */
+  set(key, value) {
+    try {
+      if (value) localStorage.setItem(PREFIX + key, value);
+      else localStorage.removeItem(PREFIX + key);
+      this.#unsaved.delete(key);
+    } catch {
+      this.#unsaved.set(key, value);
+    }
+  }
+
+  /** @param {string} prefix */
+  keys(prefix) {
+    const keys = new Set([...savedKeys(), ...this.#unsaved.keys()]);
+    return [...keys].filter(key => key.startsWith(prefix) && this.get(key));
+  }
 }
 
-/** @param {string} key */
-export function sharedOnDisk(key) {
-  const cookie = document.cookie.split('; ').find(entry => entry.startsWith(`${key}=`));
-  return cookie?.slice(key.length + 1) ?? null;
+/** This page's local storage. */
+export const localStore = new LocalStore();
+
+/** @type {Store} */
+export let store = localStore;
+
+/** @param {Store} other */
+export function replaceStore(other) {
+  store = other;
 }
 
-/** Reads or updates a saved value. @type {(key: string, value?: string) => string | null} */
-export function remembered(key, value) {
+/** Calls the listener after an import, or a change on another page. @param {() => void} listener */
+export const onStoreChange = listener => addEventListener(CHANGE, listener);
+
+export const announceStoreChange = () => dispatchEvent(new Event(CHANGE));
+
+function savedKeys() {
   try {
-    if (value) localStorage.setItem(key, value);
-    return localStorage.getItem(key);
+    const ours = Object.keys(localStorage).filter(key => key.startsWith(PREFIX));
+    return ours.map(key => key.slice(PREFIX.length));
   } catch {
-    // The page still works in a browser that blocks storage.
-    return null;
+    return [];
   }
 }

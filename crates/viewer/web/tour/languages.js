@@ -1,9 +1,9 @@
 /** Turns each Rust listing that is followed by a JavaScript one into a pair of tabs. */
 import { h } from '../dom.js';
-import { remembered } from '../stage/storage.js';
+import { store } from '../stage/storage.js';
 
 const LANGUAGES = ['Rust', 'JavaScript'],
-  STORAGE_KEY = 'splitbrain-language';
+  STORAGE_KEY = 'language';
 
 /** Adds the tabs. The reader's choice applies to every listing, and is remembered. */
 export function addLanguageTabs() {
@@ -25,7 +25,7 @@ export function addLanguageTabs() {
         const { top } = button.getBoundingClientRect();
         show(name);
         scrollBy(0, button.getBoundingClientRect().top - top);
-        remembered(STORAGE_KEY, name);
+        store.set(STORAGE_KEY, name);
       };
       tabs.push({ name, button, listing: nth ? second : first });
       return button;
@@ -33,5 +33,5 @@ export function addLanguageTabs() {
     const props = { className: 'languages', role: 'group', 'aria-label': 'Language' };
     first.before(h('div', props, buttons));
   }
-  show(LANGUAGES.find(it => it === remembered(STORAGE_KEY)) ?? LANGUAGES[0]);
+  show(LANGUAGES.find(it => it === store.get(STORAGE_KEY)) ?? LANGUAGES[0]);
 }

@@ -2,23 +2,34 @@
 import { refusal } from '../api.js';
 import { enableCases } from '../cases/mount.js';
 import { fill, h } from '../dom.js';
+import { collectFromLessons, isOnlyHandingOver, openStore } from '../progress/open.js';
 import { SearchBox, sectionsOnServer } from '../search-box.js';
 import { download, embeddedFragment } from '../stage/share.js';
+import { guardAgainstDoubleTaps } from './double-taps.js';
 import { enableFigures } from './figures.js';
 import { host } from '../site/host.js';
 import { addLanguageTabs } from './languages.js';
 import { enableLinks } from './links.js';
 import { enablePlayground } from './playground.js';
 import { keepPosition, revealTarget } from './position.js';
-import { showProgress, trackProgress } from './progress.js';
+import { enableMap } from './progress.js';
+import { trackReading } from './reading.js';
 import { isStandalone, rememberOriginal, standalonePage } from '../site/save.js';
 import { sectionsInTour } from './search.js';
 
 const FILE = document.documentElement.dataset.tour ?? '';
 
 rememberOriginal();
-if (FILE === 'stage.html') startPlayground();
-else startLesson();
+void start();
+
+async function start() {
+  await openStore();
+  if (isOnlyHandingOver()) return;
+
+  guardAgainstDoubleTaps();
+  if (FILE === 'stage.html') startPlayground();
+  else startLesson();
+}
 
 function startPlayground() {
   if (!location.hash) history.replaceState(null, '', embeddedFragment() || '#');
@@ -35,11 +46,11 @@ function startLesson() {
   enablePlayground();
   addLanguageTabs();
   enableButtons();
+  trackReading();
+  enableMap();
   keepPosition();
-  trackProgress();
-  // After Back, the browser may show the page as it was left.
-  addEventListener('pageshow', showProgress);
-  showProgress();
+  // These two pages show the progress from all others.
+  if (document.querySelector('.map, [data-quiz]')) void collectFromLessons();
   document.documentElement.dataset.ready = 'true';
 }
 

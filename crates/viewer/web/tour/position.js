@@ -1,25 +1,69 @@
 /** Puts the reader at the right place in a lesson. */
-import { remembered } from '../stage/storage.js';
+
+/** The paragraphs, figures and headings. A figure takes its picture's place when it loads. */
+const BLOCKS = 'main > *, main > details > *';
+const FOLDS = 'main > details';
+const INPUTS = ['pointerdown', 'keydown', 'wheel', 'hashchange'];
+
+/** @typedef {{ block: number, top: number, unfolded: boolean[] }} Position */
 
 /**
  * Returns the reader to the same place after a reload or Back. The browser's own position can be a
- * screen off, because figures change height when they load, so this one is relative to a heading.
+ * screen off, because figures change height when they load, so this one is relative to the block in
+ * the middle of the screen. It belongs to one tab, and is therefore not in the store.
  */
 export function keepPosition() {
-  const key = `splitbrain-position/${document.documentElement.dataset.tour}`,
-    headings = [...document.querySelectorAll('main :is(h1, h2)')];
-  addEventListener('pagehide', () => {
-    const tops = headings.map(it => it.getBoundingClientRect().top),
-      nth = Math.max(0, tops.findLastIndex(top => top < innerHeight / 2));
-    remembered(key, `${nth} ${tops[nth]}`);
+  const key = `splitbrain-position/${location.pathname}`;
+  const [visit] = /** @type {PerformanceNavigationTiming[]} */ (
+    performance.getEntriesByType('navigation')
+  );
+
+  try {
+    const storage = sessionStorage;
+    addEventListener('pagehide', () => storage.setItem(key, JSON.stringify(currentPosition())));
+
+    const saved = storage.getItem(key);
+    if (saved && visit?.type !== 'navigate') restore(JSON.parse(saved));
+  } catch {
+    // If storage is blocked, the browser's own position will do.
+  }
+}
+
+/** @returns {Position} */
+function currentPosition() {
+  const boxes = [...document.querySelectorAll(BLOCKS)].map(block =>
+    block.checkVisibility() ? block.getBoundingClientRect() : undefined);
+  const block = boxes.findLastIndex(box => box && box.top < innerHeight / 2);
+  const unfolded = [...document.querySelectorAll(FOLDS)].map(fold => fold.hasAttribute('open'));
+  return { block, top: boxes[block]?.top ?? 0, unfolded };
+}
+
+/** Holds the block in place while the figures load, until the reader moves. @param {Position} at */
+function restore({ block, top, unfolded }) {
+  for (const [index, fold] of document.querySelectorAll(FOLDS).entries()) {
+    if (unfolded[index]) fold.setAttribute('open', '');
+  }
+
+  let held = { y: scrollY, height: 0 };
+  const observer = new ResizeObserver(() => {
+    const element = document.querySelectorAll(BLOCKS)[block];
+    if (element) scrollBy(0, element.getBoundingClientRect().top - top);
+    held = { y: scrollY, height: document.body.offsetHeight };
   });
-  addEventListener('load', () => {
-    const [visit] = performance.getEntriesByType('navigation'),
-      [nth, top] = remembered(key)?.split(' ').map(Number) ?? [];
-    const isNew = /** @type {PerformanceNavigationTiming} */ (visit)?.type === 'navigate';
-    if (isNew || !headings[nth]) return;
-    requestAnimationFrame(() => scrollBy(0, headings[nth].getBoundingClientRect().top - top));
-  });
+  const release = () => observer.disconnect();
+
+  const hold = () => {
+    observer.observe(document.body);
+    for (const type of INPUTS) addEventListener(type, release, { once: true });
+    // Dragging the scroll bar sends no input events.
+    addEventListener('scroll', () => {
+      if (scrollY !== held.y && document.body.offsetHeight === held.height) release();
+    });
+  };
+
+  // The browser restores its own position until the page has loaded.
+  if (document.readyState === 'complete') hold();
+  else addEventListener('load', hold);
 }
 
 /** Unfolds an optional section whenever the address points to one of its headings. */

@@ -233,8 +233,12 @@ onEachDevice('coin', widget => {
       'byzantine.html');
     await widget.checkAccessibility();
     await checkHeight();
+
+    await widget.load('coin');
+    await widget.shows('You’ve won the final race with 60%');
+    await widget.shows('You’ve rebuilt Bitcoin', '.ending');
     await press('New luck');
-    await widget.shows('Public ledger: 3 blocks');
+    await widget.shows('All five defences are on');
     assert.equal(await widget.text('.ending'), '');
   });
 });

@@ -29,11 +29,16 @@ export class Widget {
     return this;
   }
 
-  async open(name, options = { autoplay: false }) {
+  async open(name, options) {
+    await this.page.run('location.host && localStorage.clear()');
+    await this.load(name, options);
+  }
+
+  /** Unlike `open`, this keeps the reader's progress. */
+  async load(name, options = { autoplay: false }) {
     const { page, server: { address } } = this;
     await page.open(`${address}tests/web/widgets/page.html`, 'document.readyState === "complete"');
     await page.run(`(async () => {
-      localStorage.clear();
       for (const path of ['widgets.css', '${name}/style.css']) {
         const sheet = new CSSStyleSheet();
         sheet.replaceSync(await (await fetch('${address}web/widgets/' + path)).text());

@@ -20,6 +20,10 @@ export function describeFinalWin({ chain, abandoned, settings }) {
     'of the work.';
 }
 
+/** @param {number} percent */
+export const describeEarlierWin = percent =>
+  `You’ve won the final race with ${percent}% of the work. Choose a share to race again.`;
+
 export function drawEnding() {
   return [
     h('p', null, h('b', null, 'You’ve rebuilt Bitcoin. '),

@@ -1,14 +1,14 @@
 /** Steal a coin: the game's switches, messages and stars. */
 import { fill, h } from '../../dom.js';
-import { remembered } from '../../stage/storage.js';
 import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
 import { introduce } from '../intro.js';
 import { drawChains } from './chains.js';
 import { DEFENCES, RACE, findRemedy } from './defences.js';
-import { describeFinalWin, drawEnding } from './ending.js';
+import { describeEarlierWin, describeFinalWin, drawEnding } from './ending.js';
 import { DEFAULT_LUCK, Game } from './game.js';
 import { HISTORY, describeRace, describeTimeout, formatOdds, isHopeless } from './narration.js';
 import { drawNodes } from './nodes.js';
+import { earnStars, saveRules, saveWin, savedRules, starsOf, winningShare } from './progress.js';
 import { assessRace } from './race.js';
 import { drawWallets } from './wallets.js';
 
@@ -23,12 +23,9 @@ import { drawWallets } from './wallets.js';
 const SHARES_PERCENT = [10, 30, 45, 60];
 const SCENE_MS = 2100;
 
-/** @type {(id: Defence) => string} */
-const starsKey = id => `splitbrain-coin-${id}`;
-
 /** @param {Options} options */
 export async function mount({ autoplay }) {
-  const settings = { rules: {}, ...DEFAULT_LUCK };
+  const settings = { rules: savedRules(), ...DEFAULT_LUCK };
   const figure = new Figure(await Game.play(settings));
   await figure.show();
   if (autoplay) {
@@ -63,7 +60,6 @@ class Figure {
     goal('Your goal: take a coin that isn’t yours, or get a bike for free.'),
     this.switches, this.status.element, this.wallets, this.nodes, this.chains, this.ending,
     this.controls);
-  stars = new Map(DEFENCES.map(({ id }) => [id, remembered(starsKey(id)) ?? '']));
   queue = Promise.resolve();
   /** What the nodes are shown receiving. @type {Broadcast | undefined} */
   broadcast;
@@ -71,6 +67,7 @@ class Figure {
   /** @param {Game} game */
   constructor(game) {
     this.game = game;
+    this.firstGame = game;
   }
 
   get missing() {
@@ -79,6 +76,12 @@ class Figure {
 
   get isComplete() {
     return this.game.isWon && this.missing.length === 0;
+  }
+
+  /** A reader who has won the final race comes back to the ending. */
+  get hasWonBefore() {
+    const isUntouched = this.game === this.firstGame && this.game.moves.length === 0;
+    return isUntouched && this.missing.length === 0 && winningShare() > 0;
   }
 
   /** Hashing is asynchronous, so quick clicks wait their turn. @param {() => unknown} action */
@@ -112,6 +115,7 @@ class Figure {
       const { settings, rules, moves, outcomes: before, isWon: wasWon } = this.game,
         luck = moves.length ? settings : DEFAULT_LUCK;
       this.game = await Game.play({ ...luck, rules: { ...rules, [id]: isOn } }, moves);
+      saveRules(this.game.rules);
       const { outcomes } = this.game,
         stopped = outcomes.find((it, index) => it.isRejected && !before[index]?.isRejected);
       await this.show(stopped ?? outcomes.at(-1), wasWon || Boolean(stopped));
@@ -124,7 +128,8 @@ class Figure {
     if (game.isWon) await this.showWin();
     else if (game.isOutOfTime) {
       status.show([h('b', null, 'Out of time. '), describeTimeout(game)], 'good');
-    } else if (!outcome) status.show((this.missing[0] ?? RACE).challenge);
+    } else if (this.hasWonBefore) status.show(describeEarlierWin(winningShare()), 'good');
+    else if (!outcome) status.show((this.missing[0] ?? RACE).challenge);
     else if (isReplay) {
       const next = button('Next challenge', () => this.startOver(), { className: 'primary' });
       status.show([h('b', null, 'Same moves, no theft. '), outcome.text, ' ', next], 'good');
@@ -158,15 +163,12 @@ class Figure {
 
   async showWin() {
     if (this.isComplete) {
+      saveWin(this.game.settings.share);
       this.status.show([h('b', null, 'Stolen! '), describeFinalWin(this.game)], 'bad');
       return;
     }
     const remedy = await findRemedy(this.game);
-    if (remedy) {
-      const stars = this.missing.length === 1 ? '★★' : this.stars.get(remedy.id) || '★';
-      this.stars.set(remedy.id, stars);
-      remembered(starsKey(remedy.id), stars);
-    }
+    if (remedy) earnStars(remedy.id, this.missing.length === 1 ? 2 : 1);
     const text = remedy
       ? `${remedy.theft} Turn on “${remedy.name}” to ${remedy.purpose}.`
       : this.game.abandoned.length ? RACE.theft : 'It will take two defences to stop that.';
@@ -178,7 +180,7 @@ class Figure {
     const { chains, isComplete } = this;
     const race = assessRace(game);
     redraw(this.switches, DEFENCES.map(({ id, name }) => toggle(
-      [name, h('span', { className: 'stars' }, this.stars.get(id))],
+      [name, h('span', { className: 'stars' }, '★'.repeat(starsOf(id)))],
       !!game.rules[id],
       isOn => this.setDefence(id, isOn),
     )));
@@ -192,7 +194,7 @@ class Figure {
     redraw(chains, drawChains(game, this.play));
     this.wallets.hidden = isComplete;
     this.element.classList.toggle('complete', isComplete);
-    fill(this.ending, isComplete ? drawEnding() : null);
+    fill(this.ending, isComplete || this.hasWonBefore ? drawEnding() : null);
     if (hadFocus) this.ending.querySelector('a')?.focus({ preventScroll: true });
     redraw(this.controls,
       button('Hint', () => this.showHint(), { disabled: game.isWon || game.isOutOfTime }),

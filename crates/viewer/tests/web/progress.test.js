@@ -1,0 +1,85 @@
+/** The store's records, and the file that holds them. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { progressFile, readProgress } from '../../web/progress/file.js';
+import { addRecord, isRecord } from '../../web/progress/records.js';
+import { store } from '../../web/stage/storage.js';
+import { numbers as randomBelow } from './random.js';
+import { RELEASED_FILE } from './released-progress.js';
+import { LESSONS, readAsset } from './tour-assets.js';
+
+const CASES = readAsset('cases');
+const ENTRIES = new Map([['lesson/raft.html', 'finished'], ['cases', '3+h9kjk']]);
+const read = text => readProgress(Buffer.from(text), CASES);
+const round = (position, ...marks) => JSON.stringify({ playedAt: 1, position, marks });
+
+it('merges records without losing what the reader has earned', () => {
+  for (const [key, own, other, expected] of [
+    ['lesson/raft.html', 'path', 'started', 'path'],
+    ['lesson/raft.html', 'path', 'finished', 'finished'],
+    ['sections/raft.html', 'a b', 'b c', 'a b c'],
+    ['stars/coin/work', '2', '1', '2'],
+    ['stars/coin/work', 'damaged', '1', '1'],
+    ['cases', '1+a', '2-b.1+a', '1+a.2-b'],
+    ['round/016J-1ENE', round(0, false), round(1, true, true), round(1, true, true)],
+    ['round/016J-1ENE', round(1, false), round(1, true), round(1, false)],
+    ['scaling/photos/draft', 'mine', 'theirs', 'mine'],
+    ['scaling/photos/best', '2 mine', '3 theirs', '3 theirs'],
+    ['scaling/photos/best', '3 mine', '3 theirs', '3 mine'],
+  ]) {
+    store.set(key, own);
+    assert.equal(addRecord(key, other), own !== expected, key);
+    assert.equal(store.get(key), expected, key);
+  }
+});
+
+it('finds every lesson through its case, as the migration in Firefox does', () => {
+  const pages = new Set(['index.html', ...CASES.map(item => item.lesson)]);
+  assert.deepEqual(pages, new Set(LESSONS));
+});
+
+it('reads a progress file however an editor has saved it', () => {
+  const text = progressFile(ENTRIES).replaceAll('\n', '\r\n');
+  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
+  for (const content of [text, `\ufeff${text}`, utf16, Buffer.from(utf16).swap16()]) {
+    assert.deepEqual(read(content), ENTRIES);
+  }
+});
+
+it('reads the file that 0.5.0 exported', () => {
+  assert.deepEqual(read(RELEASED_FILE), ENTRIES);
+});
+
+it('names what is wrong with a damaged file', () => {
+  const text = progressFile(ENTRIES);
+  const withEntry = (key, value) => progressFile(new Map([[key, value]]));
+
+  for (const [damaged, cause] of [
+    [text.slice(0, -9), /incomplete/],
+    ['null', /not a progress file/],
+    [text.replace('"version": 2', '"version": 3'), /newer version/],
+    [text.replace('entries', 'other'), /missing/],
+    [withEntry('stars/coin/work', 2), /stars\/coin\/work” is damaged/],
+    [withEntry('round/016J-1ENE', round(4, true)), /016J-1ENE” is damaged/],
+    [withEntry('unknown', 'value'), /unknown” is damaged/],
+    [RELEASED_FILE.replace('true', '"yes"'), /answer 1 is damaged/],
+    [RELEASED_FILE.replace('"case":3', '"case":999'), /case 999/],
+    [RELEASED_FILE.replace('finished', 'finishd'), /raft.html” is damaged/],
+  ]) {
+    assert.throws(() => read(damaged), cause);
+  }
+});
+
+it('reads a file with random damage correctly, or explains why not', () => {
+  const below = randomBelow(2);
+  for (let trial = 0; trial < 5000; trial++) {
+    const original = Buffer.from(trial % 2 ? RELEASED_FILE : progressFile(ENTRIES));
+    const damaged = original.map(byte => (below(100) === 0 ? below(256) : byte));
+
+    try {
+      assert.ok([...read(damaged)].every(([key, value]) => isRecord(key, value)));
+    } catch (error) {
+      assert.equal(error.constructor, Error);
+    }
+  }
+});
