@@ -110,7 +110,7 @@ const CHORES: [Chore; 21] = [
             ("--quick", "only the pages, scripts and styles, which need no compiler"),
             ("--rebuild", "replace the WebAssembly even if its sources seem unchanged"),
             ("--check", "write nothing; fail if a file is out of date"),
-            ("--play", "write nothing; play the pages in Chromium and Firefox"),
+            ("--play", "write nothing; play the pages in Chromium, Firefox and WebKit"),
             ("--picture", "only retake tour/game.png, the README's screenshot"),
         ],
         run: tour::run,

@@ -13,9 +13,11 @@ use crate::tree::Tree;
 const TESTS: &str = "crates/viewer/tests/web";
 const SITE_TEST: &str = "crates/viewer/tests/web/site.js";
 /// These play the committed tour from disk, and need no Rust.
-const TOUR_TESTS: [&str; 3] = [
+const TOUR_TESTS: [&str; 5] = [
     "crates/viewer/tests/web/tour.js",
     "crates/viewer/tests/web/tour-cases.js",
+    "crates/viewer/tests/web/tour-double-taps.js",
+    "crates/viewer/tests/web/tour-progress.js",
     "crates/viewer/tests/web/scaling.js",
 ];
 const FIGURES_TEST: &str = "crates/viewer/tests/web/figures.js";
@@ -55,7 +57,7 @@ pub(crate) fn test_site(tree: &Tree, site: &Path) -> Result<bool> {
     passes(node)
 }
 
-/// Plays the tour's pages from disk in two browsers. Returns whether the tests pass.
+/// Plays the tour's pages from disk in three browsers. Returns whether the tests pass.
 pub(crate) fn test_tour(tree: &Tree) -> Result<bool> {
     if let Some(advice) = missing(tree) {
         bail!(advice);

@@ -1,0 +1,235 @@
+/** Checks that a reader keeps what they have earned. `cargo xtask tour --play` runs these tests. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { encode } from '../../web/cases/code.js';
+import { browser } from './browser.js';
+import {
+  MAIN, answer, downloaded, importFile, pickWrongStep, shownCase, shows,
+} from './case-reader.js';
+import { firefox } from './firefox.js';
+import { RELEASED_FILE, RELEASED_STORAGE } from './released-progress.js';
+import { loadModel } from './scaling-model.js';
+import { GAME, Reader } from './scaling-reader.js';
+import { TOUR } from './tour-assets.js';
+import { figure, find, loadFigures, press, scrollToFigure, winGame } from './tour-reader.js';
+import { visitInWebKit } from './webkit.js';
+
+const ROUND = `what-broke.html#round=${encode(1234, 46)}`;
+const COIN = find('.widget.coin');
+const RAFT = figure('raft-game');
+const ELECTION = figure('raft-election');
+const PREDICTION = 'S1, the first in the list';
+
+const model = loadModel();
+const catalog = await model.catalog();
+const directory = mkdtempSync(join(tmpdir(), 'splitbrain-progress-'));
+const newProfile = () => mkdtempSync(join(directory, 'profile-'));
+after(() => rmSync(directory, { recursive: true, maxRetries: 5 }));
+
+const station = name => find(`.map [data-page="${name}"]`);
+const open = (page, name) => page.open(new URL(name, TOUR).href);
+const exported = page => downloaded(page, 'Export progress', directory, 'splitbrain-progress.json');
+
+const BROWSERS = {
+  async chromium(profile) {
+    const page = await browser({ profile });
+    await page.send('Page.setDownloadBehavior', { behavior: 'allow', downloadPath: directory });
+    return page;
+  },
+  firefox: profile => firefox(directory, { profile }),
+};
+
+for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
+  /** Starts the browser, uses it, and quits it. */
+  async function session(profile, use) {
+    const page = await start(profile);
+    try {
+      await page.size(1280, 800);
+      const result = await use(page);
+      assert.deepEqual(page.problems ?? [], []);
+      return result;
+    } finally {
+      await page.close();
+    }
+  }
+
+  it('keeps everything through a restart, and through an export to another profile', async () => {
+    const profile = newProfile();
+    const design = await session(profile, earnOneOfEach);
+
+    const file = await session(profile, async page => {
+      await open(page, 'index.html');
+      const text = await exported(page);
+      await checkOneOfEach(page, design);
+      return text;
+    });
+
+    await session(newProfile(), async page => {
+      await open(page, 'index.html');
+      await importFile(page, 'progress.json', file);
+      await shows(page, "1 of the path's 8 steps");
+      await checkOneOfEach(page, design);
+    });
+  });
+
+  it('migrates what 0.5.0 stored and exported', () => session(newProfile(), async page => {
+    for (const [file, entries] of Object.entries(RELEASED_STORAGE)) {
+      await open(page, file);
+      await page.run(`${JSON.stringify(Object.entries(entries))}
+        .forEach(([key, value]) => localStorage.setItem(key, value))`);
+    }
+
+    await page.open(new URL('what-broke.html?again', TOUR).href);
+    await importFile(page, 'progress.json', RELEASED_FILE);
+    await shows(page, 'Imported your lessons and answers.');
+
+    const { entries } = JSON.parse(await exported(page));
+    const expected = {
+      'lesson/big-picture.html': 'path',
+      'lesson/retries.html': 'finished',
+      'lesson/raft.html': 'finished',
+      'prediction/What does Alice pay?': '60 €',
+      'language': 'JavaScript',
+      'stars/figure/raft-game/one-vote': '2',
+      'stars/coin/signatures': '1',
+      'stars/coin/work': '2',
+      'scaling/photos/notes': 'More replicas.',
+      'scaling/photos/lost-day': undefined,
+      'cases': 'u-h9kjk.3+h9kjl.3+h9kjk',
+    };
+    for (const [key, value] of Object.entries(expected)) assert.equal(entries[key], value, key);
+
+    await press(page, MAIN, 'Your last result');
+    await shows(page, '9 of 10 solved');
+  }));
+
+  if (name === 'firefox') {
+    it('shows a change in another tab', () => session(newProfile(), async page => {
+      await open(page, ROUND);
+      await shownCase(page);
+
+      await page.inAnotherTab(async () => {
+        await open(page, ROUND);
+        await pickWrongStep(page);
+      });
+      await shows(page, 'Which change fixes it?');
+    }));
+    return;
+  }
+
+  it('counts a lesson that was read over two visits', () => session(newProfile(), async page => {
+    const state = `localStorage.getItem('splitbrain-lesson/big-picture.html')`;
+    await open(page, 'big-picture.html');
+    const sections = await page.run(`[...document.querySelectorAll('main h2')]
+      .filter(it => it.offsetTop < ${find('.path-end')}.offsetTop).map(it => it.id)`);
+
+    // The reader jumps into the middle of each section, and never sees a heading.
+    for (const id of sections.slice(0, -2)) {
+      await page.run(`(${find(`#${id}`)}.scrollIntoView(), scrollBy(0, 100))`);
+      await page.until(`localStorage.getItem('splitbrain-sections/big-picture.html')?.includes('${id}')`);
+    }
+    assert.equal(await page.run(state), 'started');
+
+    await open(page, 'index.html');
+    await open(page, 'big-picture.html');
+    await page.until(`(${find('.path-end')}.scrollIntoView(), ${state} === 'path')`);
+  }));
+
+  it("returns to the Raft game's switches on a phone", () => session(newProfile(), async page => {
+    const top = `${RAFT}?.querySelector('.rules').getBoundingClientRect().top`;
+    await page.size(390, 844);
+    await open(page, 'raft.html#the-game-break-raft');
+    await winGame(page);
+    await page.run(`${RAFT}.scrollIntoView()`);
+    const before = await page.run(top);
+
+    await page.follow(() => page.send('Page.reload'), `${RAFT}?.querySelector('.screen').picture`);
+    await page.until(`Math.abs(${top} - ${before}) < 2`);
+  }));
+
+  it('plays and exports if storage is blocked', () => session(newProfile(), async page => {
+    const source = `for (const name of ['localStorage', 'sessionStorage']) {
+      Object.defineProperty(window, name, { get() { throw new Error('blocked'); } });
+    }`;
+    await page.send('Page.addScriptToEvaluateOnNewDocument', { source });
+
+    await open(page, ROUND);
+    await answer(page, true);
+    await press(page, MAIN, 'Pause');
+    await shows(page, "This browser isn't saving your progress");
+    assert.match(await exported(page), /"round\/016J-1ENE"/);
+  }));
+});
+
+it('keeps a prediction and the map through a restart of WebKit', async () => {
+  const home = newProfile();
+  const election = `(${find('[data-figure=raft-election]')}?.scrollIntoView(), ${ELECTION})`;
+  const predict = `(button => (button?.click(), button?.textContent))(
+    ${election}?.querySelector('.predict button'))`;
+  const chosen = `${election}?.querySelector('.predict [aria-pressed=true]')?.textContent`;
+
+  const prediction = await visitInWebKit(home, 'raft.html', predict);
+  const state = await visitInWebKit(home, 'index.html', `${station('raft.html')}.dataset.state`);
+  assert.equal(state, 'started');
+  assert.equal(await visitInWebKit(home, 'raft.html', chosen), prediction);
+});
+
+/** Returns the code of the design that the reader has built. */
+async function earnOneOfEach(page) {
+  await open(page, 'big-picture.html');
+  await loadFigures(page);
+  await press(page, find('.path-end'), 'Retries');
+  await page.until(`location.href.endsWith('/retries.html') && document.documentElement.dataset.ready`);
+
+  await open(page, 'raft.html');
+  await winGame(page);
+  await press(page, ELECTION, PREDICTION);
+
+  await open(page, 'proof-of-work.html');
+  await page.until(COIN);
+  for (const move of ['Take coin A', 'Wait', 'Signatures']) {
+    await press(page, COIN, move);
+    await page.until(`${COIN}.ariaBusy === 'false'`);
+  }
+
+  await open(page, 'scaling.html');
+  await page.until(GAME);
+  const [level] = catalog.levels;
+  const designer = new Reader(page, model, catalog);
+  await designer.build(level.id, level.solutions[0]);
+  await designer.run();
+  const design = await designer.code();
+  await answer(page, true);
+
+  await open(page, ROUND);
+  await answer(page, true);
+  await press(page, MAIN, 'Next case');
+  await shows(page, 'Case 2 of 10');
+  await pickWrongStep(page);
+  return design;
+}
+
+async function checkOneOfEach(page, design) {
+  assert.equal(await page.run(`${station('big-picture.html')}.dataset.state`), 'path');
+  await page.until(`${station('scaling.html')}.querySelector('.star')`);
+  assert.ok(await page.run(`!${station('request-path.html')}.querySelector('.star')`));
+
+  await open(page, 'raft.html');
+  await scrollToFigure(page, 'raft-election');
+  await page.until(`${ELECTION}.querySelector('[aria-pressed=true]')?.textContent === '${PREDICTION}'`);
+  await scrollToFigure(page, 'raft-game', `${RAFT}?.querySelector('.rules .at-par')`);
+
+  await open(page, 'proof-of-work.html');
+  await shows(page, 'Now you can only spend your own coins');
+  assert.match(await page.run(`${COIN}.textContent`), /Signatures★/);
+
+  await open(page, 'scaling.html');
+  await page.until(`${GAME}?.dataset.code === '${design}' && ${GAME}.querySelector('.earned')`);
+
+  await open(page, 'what-broke.html');
+  await press(page, MAIN, 'Continue your round');
+  for (const text of ['Case 2 of 10', 'Your pick']) await shows(page, text);
+}
