@@ -80,29 +80,6 @@ impl BadDay {
         }
     }
 
-    pub(crate) const fn hint(self) -> &'static str {
-        match self {
-            Self::Peak => {
-                "Every tier needs room for 30% more. Look for one that is over 70% busy on a usual day."
-            }
-            Self::ColdCache => {
-                "The database can't answer everything, but it can refill the cache if it turns the rest away."
-            }
-            Self::RetryStorm => {
-                "Limit the retries at the users, or shed load at the balancer. If you can, let the app servers recognize a write that they have already saved."
-            }
-            Self::HotShard => {
-                "Spread the account's rows over all shards, and don't make their disks do extra work. A write can wait in a queue for a while."
-            }
-            Self::Flood => {
-                "Keep each user on one of four or more cells, and make sure that a flooded cell can recover from its retries."
-            }
-            Self::LostZone => {
-                "Two thirds of each tier must handle the peak. Retries can hide the failover, as long as no budget stops them."
-            }
-        }
-    }
-
     /// The label of its cause on the chart.
     pub(crate) const fn event(self) -> &'static str {
         match self {

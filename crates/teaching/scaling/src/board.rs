@@ -17,6 +17,7 @@ pub(crate) fn describe(setup: &Setup) -> Value {
         "level": setup.level.id,
         "design": setup.choices(),
         "code": setup.code(),
+        "codeForSharing": setup.code_for_sharing(),
         "cost": pricing::cost(setup),
         "bill": Value::from_iter(pricing::bill(setup).into_iter().map(item)),
         "parts": pricing::moving_parts(setup),

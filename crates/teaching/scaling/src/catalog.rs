@@ -32,8 +32,7 @@ fn describe(level: &'static Level) -> Result<Value, String> {
     let controls = CONTROLS.iter().map(|control| control.id).filter(|id| level.offers(id));
     let bad_day = |day: &BadDay| {
         let goals = describe_goals(&start.on(*day)?);
-        Ok(json!({"id": day, "title": day.title(), "brief": day.brief(), "hint": day.hint(),
- "goals": goals}))
+        Ok(json!({"id": day, "title": day.title(), "brief": day.brief(), "goals": goals}))
     };
     let estimates = level.estimates.iter().map(|it| estimates::question(&start, *it));
     Ok(json!({

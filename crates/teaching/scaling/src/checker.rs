@@ -134,7 +134,14 @@ fn example(requests: &[(&Request, Outcome)]) -> Option<(Request, Outcome)> {
     // The first few may just have been unlucky.
     let rest = &unhappy[unhappy.len() / 20..];
     let failed = rest.iter().find(|(_, outcome)| *outcome == Outcome::Failed);
-    let (request, outcome) = failed.or_else(|| rest.first())?;
+
+    // The retries of rejected requests can fill a queue, but a full queue causes no rejections.
+    let is_rejected =
+        |request: &Request| request.first_error().is_some_and(|it| !it.is_from_waiting());
+    let rejected =
+        rest.iter().find(|(request, outcome)| *outcome == Outcome::Failed && is_rejected(request));
+
+    let (request, outcome) = rejected.or(failed).or_else(|| rest.first())?;
     Some(((*request).clone(), *outcome))
 }
 

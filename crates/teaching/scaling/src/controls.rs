@@ -66,6 +66,20 @@ pub(crate) fn parse(settings: &str) -> Result<Choices, String> {
     settings.split(',').filter(|setting| !setting.is_empty()).map(choice).collect()
 }
 
+/// The sizes that a numeric control offers, in ascending order.
+pub(crate) fn sizes(id: &str) -> &'static [u64] {
+    match CONTROLS.iter().find(|control| control.id == id) {
+        Some(Control { options: Options::Numbers(sizes), .. }) => sizes,
+        _ => &[],
+    }
+}
+
+/// The size above `current` that is nearest to having at least `wanted`.
+pub(crate) fn size_above(id: &str, current: u64, wanted: u64) -> Option<u64> {
+    let mut larger = sizes(id).iter().copied().filter(|size| *size > current);
+    larger.clone().find(|size| *size >= wanted).or_else(|| larger.next_back())
+}
+
 const DATABASE: (&str, &str) = ("database", "Move the database to its own machine first.");
 const REPLICA: (&str, &str) = ("replicas", "Add a replica first.");
 const SHARD: (&str, &str) = ("shards", "Add a second shard first.");
@@ -200,12 +214,12 @@ pub(crate) static CONTROLS: [Control; 26] = [
         help: "Replicas can share the reads, but they are about 200 ms behind.",
         options: Options::Named(&[
             ["primary", "The primary", "Replicas only wait to take over."],
-            ["replicas", "Any database", "The primary and its replicas take turns."],
             [
                 "sticky",
                 "Any, except after a write",
-                "A user who has just written skips the cache and reads from the primary.",
+                "The databases take turns, but a user who has just written skips the cache and reads from the primary.",
             ],
+            ["replicas", "Any database", "The primary and its replicas take turns for every read."],
         ]),
         needs: &[REPLICA],
     },

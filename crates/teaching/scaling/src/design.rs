@@ -209,6 +209,16 @@ impl Design {
         if self.shard_key == ShardKey::Time { 1 } else { self.shards }
     }
 
+    /// Without cells, the whole site is one.
+    pub(crate) fn cell_count(&self) -> u64 {
+        if self.cells == Cells::On { self.shards } else { 1 }
+    }
+
+    /// The app processes in all regions. Each one wants a connection to every database.
+    pub(crate) fn processes(&self) -> u64 {
+        self.cores * self.servers * self.regions() * PROCESSES_PER_CORE
+    }
+
     /// How many app processes can connect to one database.
     pub(crate) const fn connection_limit(&self) -> u64 {
         match self.connections {

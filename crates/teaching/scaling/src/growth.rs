@@ -1,8 +1,6 @@
 //! Grows a design along with its traffic, so that the later levels are about decisions.
 
-use serde_json::Value;
-
-use crate::controls::{self, CONTROLS, Choices};
+use crate::controls::{self, Choices};
 use crate::levels::Level;
 use crate::setup::Setup;
 
@@ -36,7 +34,5 @@ pub(crate) fn carry_forward(level: &'static Level, won: &Choices) -> Result<Setu
 }
 
 fn largest(id: &str) -> u64 {
-    let control = CONTROLS.iter().find(|control| control.id == id);
-    let values = control.map(controls::Control::values).unwrap_or_default();
-    values.last().and_then(Value::as_u64).expect("it is a numeric control")
+    *controls::sizes(id).last().expect("it is a numeric control")
 }

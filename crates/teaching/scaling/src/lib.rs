@@ -60,7 +60,7 @@ use setup::Setup;
 /// The size limit for an order. A design with every control set takes about 500 bytes.
 const ORDER_BYTES_MAX: usize = 4_096;
 
-/// Changes whenever a design can get a different result. Saved results name it.
+/// Changes whenever a design that won a run can now lose it. Saved results name it.
 pub const MODEL_VERSION: u32 = 2;
 
 #[derive(Deserialize)]

@@ -71,10 +71,8 @@ pub(crate) fn moving_parts(Setup { design, .. }: &Setup) -> Vec<&'static str> {
         ("Second region", design.regions() > 1),
         ("Waiting room", design.admit > 0),
         ("Synchronous replication", design.replication == Replication::Sync),
-        (
-            "Overload protection",
-            design.shedding == Shedding::On || design.retries == Retries::Budget,
-        ),
+        ("Load shedding", design.shedding == Shedding::On),
+        ("Retry budget", design.retries == Retries::Budget),
         ("Cells", design.cells == Cells::On),
     ];
     parts.into_iter().filter_map(|(name, is_used)| is_used.then_some(name)).collect()

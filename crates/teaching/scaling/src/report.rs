@@ -4,6 +4,7 @@ mod bottleneck;
 mod diagnosis;
 mod lessons;
 mod playback;
+mod remedy;
 mod verdict;
 
 use serde_json::{Value, json};
@@ -18,46 +19,24 @@ use crate::{board, catalog, pricing};
 
 pub(crate) use verdict::is_fast_enough;
 
+/// Plays one day. If it is a bad day and the site fails, this also looks for a remedy.
 pub(crate) fn play(setup: &Setup) -> Result<Value, String> {
     let run = Run::simulate(setup)?;
-    let mut goals = Vec::new();
-    let mut missed = Vec::new();
-    for (goal, text) in goals::of(setup) {
-        let (met, measured) = verdict::check(&run, goal);
-        goals.push(json!({"id": goal, "text": text, "met": met, "measured": measured}));
-        missed.extend((met != Some(true)).then_some((goal, met)));
+    let mut report = report(&run)?;
+    if report["won"] == false {
+        let remedy = remedy::find(&run)?;
+        // What has saved the day is better reading than what explains it.
+        if let Some(remedy) = &remedy {
+            report["failure"]["lessons"] = json!(remedy.lessons);
+        }
+        report["failure"]["remedy"] = json!(remedy);
     }
-    let failure = missed.iter().min_by_key(|(_, met)| met.is_none());
-    let failure = failure.map(|(goal, _)| diagnosis::explain(&run, *goal));
-    let sample = run.analysis.sample.iter();
-    let requests = sample.map(|(request, outcome)| playback::request(setup, request, *outcome));
-
-    let par_parts = catalog::par(setup.level)?;
-    let mut parts = pricing::moving_parts(setup);
-    let is_simple = parts.len() <= par_parts.len();
-    parts.retain(|part| !par_parts.contains(part));
-    Ok(json!({
-        "board": board::describe(setup),
-        "day": setup.day,
-        "won": missed.is_empty(),
-        "isSimple": is_simple,
-        "spareParts": parts,
-        "goals": goals,
-        "failure": failure,
-        "scale": setup.scale(),
-        "duration": DURATION,
-        "target": READ_TARGET,
-        "measurements": measurements(&run),
-        "events": playback::events(&run),
-        "interval": INTERVAL,
-        "traffic": playback::traffic(&run),
-        "usage": playback::usage(&run),
-        "requests": Value::from_iter(requests),
-    }))
+    Ok(report)
 }
 
-/// Plays the level and, after a win, each of its bad days.
+/// Plays the level and, after a win, each of its bad days. It looks for no remedies.
 pub(crate) fn assess(setup: &Setup) -> Result<Value, String> {
+    let play = |setup: &Setup| report(&Run::simulate(setup)?);
     let mut report = play(setup)?;
     let mut days = Vec::new();
     let mut stars = 0;
@@ -71,6 +50,41 @@ pub(crate) fn assess(setup: &Setup) -> Result<Value, String> {
     report["stars"] = stars.into();
     report["badDays"] = days.into();
     Ok(report)
+}
+
+fn report(run: &Run<'_>) -> Result<Value, String> {
+    let setup = run.setup;
+    let mut goals = Vec::new();
+    for (goal, text) in goals::of(setup) {
+        let (met, measured) = verdict::check(run, goal);
+        goals.push(json!({"id": goal, "text": text, "met": met, "measured": measured}));
+    }
+    let failure = diagnosis::explain(run);
+    let sample = run.analysis.sample.iter();
+    let requests = sample.map(|(request, outcome)| playback::request(setup, request, *outcome));
+
+    let par_parts = catalog::par(setup.level)?;
+    let mut parts = pricing::moving_parts(setup);
+    let is_simple = parts.len() <= par_parts.len();
+    parts.retain(|part| !par_parts.contains(part));
+    Ok(json!({
+        "board": board::describe(setup),
+        "day": setup.day,
+        "won": failure.is_none(),
+        "isSimple": is_simple,
+        "spareParts": parts,
+        "goals": goals,
+        "failure": failure,
+        "scale": setup.scale(),
+        "duration": DURATION,
+        "target": READ_TARGET,
+        "measurements": measurements(run),
+        "events": playback::events(run),
+        "interval": INTERVAL,
+        "traffic": playback::traffic(run),
+        "usage": playback::usage(run),
+        "requests": Value::from_iter(requests),
+    }))
 }
 
 fn measurements(run: &Run<'_>) -> Vec<(&'static str, String)> {

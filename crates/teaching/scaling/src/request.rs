@@ -105,6 +105,11 @@ pub(crate) enum Error {
 }
 
 impl Error {
+    /// Whether a queue has caused it, as opposed to something that the design lacks.
+    pub(crate) const fn is_from_waiting(self) -> bool {
+        matches!(self, Self::QueueTimeout | Self::Shed | Self::NoResponse)
+    }
+
     pub(crate) const fn message(self) -> &'static str {
         match self {
             Self::QueueTimeout => "timed out in the queue",

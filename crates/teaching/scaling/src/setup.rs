@@ -11,7 +11,7 @@ use splitbrain_core::NodeId;
 
 use crate::bad_day::{BadDay, RECOVERY};
 use crate::controls::{self, CONTROLS, Choices};
-use crate::design::Design;
+use crate::design::{Design, Tier};
 use crate::levels::{self, CALIBRATION, LEVELS, Level};
 use crate::scenario::{DURATION, MS, Scenario};
 use crate::service_times::ServiceTimes;
@@ -21,6 +21,8 @@ use crate::topology::{self, Machine};
 const SIMULATED_RATE_MAX: u64 = 1_200;
 /// A crash also hits the requests that were sent this long before it.
 const IN_FLIGHT: u64 = 600 * MS;
+/// In a shared code, this says how many settings follow.
+const COUNT: &str = "settings";
 
 #[derive(Clone)]
 pub(crate) struct Setup {
@@ -64,7 +66,7 @@ impl Setup {
 
     pub(crate) fn from_code(code: &str) -> Result<Self, String> {
         match Vec::from_iter(code.trim().to_ascii_lowercase().splitn(3, '/'))[..] {
-            ["v1", level, settings] => Self::new(levels::find(level)?, &controls::parse(settings)?),
+            ["v1", level, settings] => Self::new(levels::find(level)?, &parse_whole(settings)?),
             [version, _, _] if version.starts_with('v') => {
                 Err(format!("design codes that start with {version:?} need a newer splitbrain"))
             }
@@ -72,11 +74,22 @@ impl Setup {
         }
     }
 
+    /// The same level and day, with some choices changed.
+    pub(crate) fn with(&self, changes: &Choices) -> Result<Self, String> {
+        let mut choices = controls::parse(&self.settings().join(","))?;
+        choices.extend(changes.clone());
+        Ok(Self { day: self.day, ..Self::new(self.level, &choices)? })
+    }
+
     pub(crate) fn code(&self) -> String {
-        let changed = CONTROLS.iter().zip(&self.selected).filter(|(_, index)| **index > 0);
-        let settings =
-            changed.map(|(it, index)| format!("{}={}", it.id, unquoted(&it.values()[*index])));
-        format!("v1/{}/{}", self.level.id, Vec::from_iter(settings).join(","))
+        format!("v1/{}/{}", self.level.id, self.settings().join(","))
+    }
+
+    /// Chat programs can cut a link off at a comma, so this code starts by counting its settings.
+    pub(crate) fn code_for_sharing(&self) -> String {
+        let mut settings = self.settings();
+        settings.insert(0, format!("{COUNT}={}", settings.len()));
+        format!("v1/{}/{}", self.level.id, settings.join(","))
     }
 
     pub(crate) fn from_parameters(parameters: &BTreeMap<String, u64>) -> Self {
@@ -149,8 +162,24 @@ impl Setup {
         }
     }
 
+    /// The machines that take turns with this one at the load balancer, including itself.
+    pub(crate) fn peers(&self, machine: NodeId) -> Vec<NodeId> {
+        let place = |it: &Machine| (it.tier, it.region, it.index % self.design.cell_count());
+        let own = &self.machines[machine.index()];
+        if own.tier != Tier::App {
+            return vec![machine];
+        }
+        self.machines.iter().filter(|it| place(it) == place(own)).map(|it| it.id).collect()
+    }
+
     pub(crate) fn name(&self, machine: u16) -> String {
         self.machines[usize::from(machine)].name(&self.design)
+    }
+
+    /// The choices that differ from their defaults, such as `cores=8`.
+    fn settings(&self) -> Vec<String> {
+        let changed = CONTROLS.iter().zip(&self.selected).filter(|(_, index)| **index > 0);
+        changed.map(|(it, index)| format!("{}={}", it.id, unquoted(&it.values()[*index]))).collect()
     }
 
     fn from_selected(level: &'static Level, selected: Vec<usize>) -> Self {
@@ -159,6 +188,17 @@ impl Setup {
         let machines = topology::machines(&design, &scenario);
         Self { level, scenario, times, selected, design, machines, day: None, seed: 1 }
     }
+}
+
+/// Parses a code's settings, and rejects them if there are fewer than the code has announced.
+fn parse_whole(settings: &str) -> Result<Choices, String> {
+    let mut choices = controls::parse(settings)?;
+    let announced = choices.remove(COUNT).and_then(|count| count.as_u64()).unwrap_or(0);
+    let found = choices.len() as u64;
+    if found < announced {
+        return Err(format!("the code ends after {found} of its {announced} settings"));
+    }
+    Ok(choices)
 }
 
 fn choices(selected: &[usize]) -> Value {

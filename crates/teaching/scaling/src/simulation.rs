@@ -96,16 +96,33 @@ impl<'a> Run<'a> {
 
     /// The usage of a machine's busiest resource.
     pub(crate) fn usage(&self, machine: NodeId, span: &Range<u64>) -> Usage {
-        let available_ns = self.rows(span).iter().map(|row| row.tally.ns).sum::<u64>().max(1);
-        let percent = |work_ns: u64| (100 * work_ns).div_ceil(available_ns);
-        let usages = Resource::ALL.map(|resource| {
+        let (resource, with_retries) = self.load(machine, span);
+        let work = |machine, counter| u128::from(self.count(machine, counter, span));
+        let all_work = |it| work(it, resource.name()) + work(it, resource.retry_counter());
+
+        // Round robin can fall in step with the retries, and give one server all the first
+        // attempts. That says nothing about its load without retries, so its peers share them out.
+        let peers = self.setup.peers(machine);
+        let first: u128 = peers.iter().map(|peer| work(*peer, resource.name())).sum();
+        let all: u128 = peers.iter().map(|peer| all_work(*peer)).sum();
+        let share = u64::try_from(all_work(machine) * first / all.max(1)).expect("it is a share");
+
+        Usage { machine, resource, percent: self.percent_of(span, share), with_retries }
+    }
+
+    /// A machine's busiest resource, and the percentage of it that all attempts have requested.
+    pub(crate) fn load(&self, machine: NodeId, span: &Range<u64>) -> (Resource, u64) {
+        let loads = Resource::ALL.map(|resource| {
             let first = self.count(machine, resource.name(), span);
             let retries = self.count(machine, resource.retry_counter(), span);
-            let with_retries = percent(first + retries);
-            Usage { machine, resource, percent: percent(first), with_retries }
+            (resource, self.percent_of(span, first + retries))
         });
-        let busiest = usages.into_iter().rev().max_by_key(|usage| usage.with_retries);
-        busiest.expect("a machine has resources")
+        loads.into_iter().rev().max_by_key(|(_, percent)| *percent).expect("there are resources")
+    }
+
+    fn percent_of(&self, span: &Range<u64>, work_ns: u64) -> u64 {
+        let available_ns = self.rows(span).iter().map(|row| row.tally.ns).sum::<u64>().max(1);
+        (100 * work_ns).div_ceil(available_ns)
     }
 
     fn rows(&self, span: &Range<u64>) -> &[Row] {

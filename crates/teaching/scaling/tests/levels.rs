@@ -7,12 +7,16 @@ mod game;
 mod mistakes;
 #[path = "levels/queueing.rs"]
 mod queueing;
+#[path = "levels/remedies.rs"]
+mod remedies;
 #[path = "levels/script.rs"]
 mod script;
+#[path = "levels/sections.rs"]
+mod sections;
 
 use serde_json::{Value, json};
 
-use game::{assess, best_with, catalog, code, met, open, respond, run};
+use game::{assess, best_with, catalog, code, met, open, respond, run, run_on};
 
 #[test]
 fn the_best_design_of_each_level_earns_three_stars() {
@@ -60,7 +64,7 @@ fn a_failover_to_a_lagging_replica_sells_seats_twice() {
 #[test]
 fn a_retry_storm_outlasts_its_cause() {
     let code = best_with("connections", "retries=always");
-    let report = respond(&json!({"op": "run", "code": code, "day": "retry-storm"})).unwrap();
+    let report = run_on(&code, "retry-storm");
     let traffic = report["traffic"].as_array().unwrap();
     assert!(traffic[10]["ok"].as_u64() > Some(3_000));
     assert_eq!(traffic[90]["ok"], 0);
@@ -108,6 +112,20 @@ fn a_released_code_opens_the_same_design() {
 #[test]
 fn a_code_always_gives_the_same_report() {
     assert_eq!(run("v1/launch/cores=2"), run(" V1/Launch/Cores=2,caches=3\n"));
+}
+
+#[test]
+fn a_shared_code_is_rejected_if_it_is_cut_off_at_a_comma() {
+    let board = open(&best_with("chat", ""));
+    let shared = board["codeForSharing"].as_str().unwrap();
+    assert_eq!(open(shared), board);
+
+    let cuts = Vec::from_iter(shared.match_indices(',').map(|(comma, _)| &shared[..comma]));
+    assert_eq!(cuts.len(), 12);
+    for cut in cuts {
+        let error = respond(&json!({"op": "open", "code": cut})).unwrap_err();
+        assert!(error.ends_with("of its 12 settings"), "{error}");
+    }
 }
 
 #[test]

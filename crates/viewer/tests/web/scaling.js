@@ -46,6 +46,17 @@ function useDevice({ width, height, isTouch, theme }) {
 
 const reload = () => page.follow(() => page.send('Page.reload'), GAME);
 
+async function openLink(text) {
+  await page.run(`location.hash = 'design=${text}'`);
+  await page.until(part('[data-key=own-design]'));
+  await reader.verdict();
+}
+
+async function replaceDesign(key, code) {
+  await reader.click(`[data-key=${key}]`);
+  await page.until(`${GAME}.dataset.code === '${code}'`);
+}
+
 async function checkAccessibility() {
   if (await page.run('!window.axe')) await page.run(readFileSync(AXE, 'utf8'));
   const { violations } = await page.run('axe.run(".scaling", { resultTypes: ["violations"], preload: false })');
@@ -105,7 +116,8 @@ for (const device of DEVICES) describe(device.name, () => {
     await reader.run();
     assert.match(await reader.faceBadDays(), /too slow/);
     assert.match(await reader.text('.panel'), /You picked: Nothing. It was: App servers/);
-    assert.match(await page.run(`${part('a.lesson')}.href`), /load.html#queues$/);
+    assert.match(await page.run(`${part('a.lesson')}.href`), /scaling.html#headroom$/);
+    assert.match(await reader.text('.lost'), /would have saved this day: More headroom on the app/);
     await checkAccessibility();
     await reader.build(first.id, first.solutions[0]);
     await reader.run();
@@ -225,7 +237,7 @@ describe('on any device', () => {
     }
   });
 
-  it("follows a link to a level, and keeps the reader's changes after a reload", async () => {
+  it("follows a link to a level, and keeps a changed shared design after a reload", async () => {
     await page.open(`${PAGE.href}#design=v1/tickets/`, GAME);
     await reader.reach('tickets');
     assert.match(await reader.text('.panel'), /What you know/);
@@ -234,7 +246,80 @@ describe('on any device', () => {
     await reader.build(first.id, first.solutions[1]);
     const code = await reader.code();
     await reload();
-    assert.equal(await reader.code(), code);
+    await page.until(`${GAME}.dataset.code === '${code}'`);
+  });
+
+  it("keeps the reader's own design when they change a shared one", async () => {
+    await reader.build(first.id, first.solutions[0]);
+    await openLink(`v1/${first.id}/cores=2`);
+    await reader.build(first.id, { cores: 4 });
+    await reload();
+    await reader.verdict();
+
+    await reader.click('[data-key=own-design]');
+    await page.until(`${GAME}.dataset.code === '${winning}'`);
+    await reload();
+    assert.equal(await reader.code(), winning);
+  });
+
+  it('keeps the design with the most stars, and undoes Start over', async () => {
+    await reader.build(first.id, first.solutions[0]);
+    await reader.run();
+    await reader.faceBadDays();
+    await reader.build(first.id, first.solutions[1]);
+    assert.equal(await reader.run(), 'Won with 1 of 3 stars');
+    const weaker = await reader.code();
+
+    await reader.click('[data-key=design]');
+    await reader.press('Overview');
+    await replaceDesign('reset', `v1/${first.id}/`);
+    await reload();
+    await replaceDesign('undo', weaker);
+    await replaceDesign('best', winning);
+  });
+
+  it('offers the win that version 0.5 has stored as the best design', async () => {
+    await page.run(`localStorage.setItem('splitbrain-scaling/${first.id}/win', '${winning}')`);
+    await reload();
+    await replaceDesign('best', winning);
+  });
+
+  it('gives no stars for a solution that was changed and changed back', async () => {
+    await reader.run();
+    for (const _ of first.hints) await reader.click('[data-key=hint]');
+    await reader.press('Show a solution');
+    await page.until(`${GAME}.dataset.code === '${winning}'`);
+    await reader.build(first.id, { cores: 4 });
+    await reader.build(first.id, first.solutions[0]);
+
+    await reader.run();
+    assert.match(await reader.faceBadDays(), /^Survived/);
+    assert.match(await reader.text('.panel'), /it earns no stars/);
+    assert.ok(await page.run(`!${part('.levels .earned')}`));
+  });
+
+  it('shares a lost bad day, whose hints only name controls of its level', async () => {
+    const level = levels.find(({ id }) => id === 'connections');
+    const { code } = await model.describe(level.id, { ...level.solutions[0], retries: 'always' });
+    await openLink(`${code}&day=retry-storm`);
+    await reader.click('[data-key=hint]');
+    assert.match(await reader.text('#hint-1'), /Limit how often/);
+    assert.equal(await reader.text('[data-key=hint]'), 'Show a solution');
+
+    await reader.press('Share');
+    assert.match(await reader.text('dialog'), /A network hiccup/);
+    const link = await page.run(`${part('dialog input')}.value`);
+    await page.leave();
+    await page.open(link, GAME);
+    assert.match(await reader.verdict(), /your site stays down/);
+    assert.match(await reader.text('.lost'), /A network hiccup/);
+  });
+
+  it('says so if a level opens over budget', async () => {
+    await reader.openLevel('reads');
+    await page.until(part('.lost'));
+    assert.match(await reader.text('.run-bar'), /is over/);
+    assert.match(await reader.text('.panel'), /over budget too.*shrink/);
   });
 
   it('opens a pasted link, and saves it as a note', async () => {

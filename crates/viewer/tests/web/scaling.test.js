@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseEstimate } from '../../web/scaling/arithmetic.js';
 import { layOut } from '../../web/scaling/layout.js';
+import { readShared } from '../../web/scaling/links.js';
 import { grade } from '../../web/scaling/numbers.js';
+import { judgePrediction } from '../../web/scaling/prediction.js';
 import { journey, position } from '../../web/scaling/requests.js';
 import { statuses } from '../../web/scaling/status.js';
 
@@ -67,4 +69,22 @@ test('the first replica takes over from a crashed primary', () => {
   assert.deepEqual(roles(4), ['primary', 'replica', 'replica']);
   assert.deepEqual(roles(5), ['down', 'taking over', 'replica']);
   assert.deepEqual(roles(8), ['down', 'promoted', 'replica']);
+});
+
+test('a shared design is found among the punctuation of a message', () => {
+  const code = 'v1/launch/settings=1,cores=4';
+  const link = `https://example.org/scaling.html#design=${code}`;
+  for (const text of [`${code}.`, `<${code}>`, `<${link}>`, `(${link}).`, `“${code}”,`]) {
+    assert.deepEqual(readShared(text), { code, day: undefined }, text);
+  }
+  assert.deepEqual(readShared(`${encodeURIComponent(`${code}&day=peak`)}!`), { code, day: 'peak' });
+});
+
+test('any tier that shares the blame is a right prediction', () => {
+  const site = board({ users: 1, app: 1, database: 1 });
+  const failure = { machine: 1, alsoAtFault: [1, 2] };
+  const usage = site.machines.map(() => ({ load: [] }));
+  const report = { board: site, failure, usage, interval: 1 };
+  const results = ['users', 'app', 'database'].map(guess => judgePrediction(report, guess).isRight);
+  assert.deepEqual(results, [false, true, true]);
 });

@@ -2,6 +2,7 @@
 import { h } from '../dom.js';
 import { marked } from '../stage/questions.js';
 import { plural } from '../words.js';
+import { borrowedNote } from './borrowed.js';
 import { estimate, facts, knownEstimates } from './estimate.js';
 import { hints } from './hints.js';
 import { settings } from './note.js';
@@ -14,7 +15,8 @@ import { actions, button, heading, help, newBadge, pairs } from './widgets.js';
 /** @param {Game} game */
 export function designPanel(game) {
   const { tier } = game;
-  return [tier ? tierPanel(game, tier) : overview(game), knownEstimates(game), hints(game)];
+  const main = tier ? tierPanel(game, tier) : overview(game);
+  return [borrowedNote(game), main, knownEstimates(game), hints(game)];
 }
 
 /** @param {Game} game */
@@ -23,11 +25,10 @@ function overview(game) {
   const earlierStars = game.progress.earlierStars.of(game.index);
   const hasOnlyEarlierStars = earlierStars > 0 && !game.progress.stars.of(game.index);
   return [
-    game.isBorrowed && help('This design isn’t yours, so it earns no stars until you change it.'),
     h('div', { className: opening ? 'callout lost' : 'callout' },
       opening && heading(opening.headline),
       h('p', null, h('b', null, 'Click a part of the picture to change it.'), ' Then press Run.')),
-    opening && level.sizes && help('Your machines have grown with the traffic. That wasn’t enough.'),
+    opening && level.sizes && help(growth(game)),
     hasOnlyEarlierStars && help(
       `You earned ${plural(earlierStars, 'star')} here in an earlier version of the game, `,
       'which had no retries or bad days.'),
@@ -40,8 +41,32 @@ function overview(game) {
     pairs(board.bill.map(({ item, cost }) => [item, dollars(cost)])),
     heading('Settings'),
     pairs(settings(game.controls, board)),
-    actions(button('Start over', () => game.startOver(), { 'data-key': 'reset' })),
+    !game.isBorrowed && otherDesigns(game),
   ];
+}
+
+/** @param {Game} game */
+function growth({ board, level }) {
+  const start = 'Your machines have grown with the traffic';
+  if (board.cost <= level.budget) return `${start}. That wasn’t enough.`;
+  return `${start}. The site still fails, and now it’s over budget too. `
+    + 'Change how it works, and then shrink what it no longer needs.';
+}
+
+/** The buttons that replace the whole design. @param {Game} game */
+function otherDesigns(game) {
+  const { board, level, progress } = game;
+  /** @type {(label: string, code: string, key: string) => HTMLElement | null} */
+  const restore = (label, code, key) => {
+    if (!code || code === board.code) return null;
+    return button(label, () => game.restore(code), { 'data-key': key });
+  };
+
+  return actions(
+    button('Start over', () => game.startOver(), { 'data-key': 'reset' }),
+    restore('Undo', progress.get(level, 'replaced'), 'undo'),
+    restore('Load your best design', progress.best(game.index).code, 'best'),
+  );
 }
 
 /** @param {Game} game @param {Scaling.Tier} tier */

@@ -6,16 +6,17 @@ import { asset } from '../site/assets.js';
 import { h } from '../dom.js';
 import { compile } from '../stage/engine.js';
 import { embeddedFragment } from '../stage/share.js';
-import { remembered } from '../stage/storage.js';
+import { store } from '../stage/storage.js';
 import { boardView } from './board.js';
 import { brief, goals, levelPicker, messages, runBar, stepPanel, stepPicker } from './frame.js';
 import { Game } from './game.js';
+import { FRAGMENT, readShared, sharedText } from './links.js';
 import { Model } from './model.js';
 import { Playback } from './playback.js';
-import { FRAGMENT, codeIn, invalidLink } from './sharing.js';
+import { invalidLink } from './sharing.js';
 import { timeline } from './timeline.js';
 
-const LEVEL_KEY = 'splitbrain-scaling/level';
+const LEVEL_KEY = 'scaling/level';
 
 /**
  * Replaces the static picture with the game.
@@ -27,11 +28,11 @@ export async function mountGame(still, { autoplay }) {
     catalog = await model.catalog(),
     { levels } = catalog,
     game = new Game(model, catalog, await model.describe(levels[0].id, levels[0].start));
-  await game.openLevel(Math.max(0, levels.findIndex(({ id }) => id === remembered(LEVEL_KEY))));
+  await game.openLevel(Math.max(0, levels.findIndex(({ id }) => id === store.get(LEVEL_KEY))));
   const element = assemble(game, theme, autoplay);
   still.replaceWith(element);
   game.update();
-  game.listeners.push(() => game.isBorrowed || remembered(LEVEL_KEY, game.level.id));
+  game.listeners.push(() => game.isBorrowed || store.set(LEVEL_KEY, game.level.id));
   keepInView(game, element);
   await followLinks(game, element);
 }
@@ -77,23 +78,31 @@ function keepInView(game, element) {
 
 /** Opens the design in the address or in a shared page. @param {Game} game @param {Element} view */
 async function followLinks(game, view) {
-  let isFromLink = false;
   /** @param {string} fragment */
   const open = async fragment => {
     if (!fragment.startsWith(FRAGMENT)) return;
-    isFromLink = false;
-    await game.openShared(codeIn(fragment)).catch(error => {
+    await game.openShared(readShared(fragment)).catch(error => {
       game.update({ notice: invalidLink(error) });
     });
-    isFromLink = true;
     view.scrollIntoView();
   };
-  // Once the reader moves on, a reload should show their own design.
-  game.listeners.push(() => {
-    if (!isFromLink || game.isBorrowed) return;
-    isFromLink = false;
-    history.replaceState({ hasLeftLink: true }, '', location.href.split('#')[0]);
-  });
-  addEventListener('hashchange', () => open(location.hash));
-  if (!history.state?.hasLeftLink) await open(location.hash || embeddedFragment());
+
+  const embedded = history.state?.hasLeftLink ? '' : embeddedFragment();
+  game.listeners.push(() => updateAddress(game));
+  addEventListener('hashchange', ({ newURL }) => open(new URL(newURL).hash));
+  await open(location.hash || embedded);
+}
+
+/**
+ * A borrowed design is never stored, so the address keeps it for a reload. Once the reader moves
+ * on, a reload shows their own design.
+ * @param {Game} game
+ */
+function updateAddress({ isBorrowed, board, day }) {
+  const fragment = isBorrowed ? FRAGMENT + sharedText(board, day) : '';
+  const current = location.hash.startsWith(FRAGMENT) ? location.hash : '';
+  if (fragment === current) return;
+
+  const [page] = location.href.split('#');
+  history.replaceState({ ...history.state, hasLeftLink: true }, '', page + fragment);
 }

@@ -1,6 +1,7 @@
 /** The parts around the picture: the level picker, brief, goals, step panel and Run button. */
 import { fill, h, set } from '../dom.js';
 import { marked } from '../stage/questions.js';
+import { store } from '../stage/storage.js';
 import { designPanel } from './design.js';
 import { dollars } from './numbers.js';
 import { predictPanel } from './predict.js';
@@ -64,11 +65,11 @@ export function messages(game) {
   const notice = h('p', { className: 'notice', role: 'alert' }),
     verdict = h('p', { className: 'spoken', role: 'status' });
   game.listeners.push(() => {
-    const { report, progress, day } = game;
+    const { report, day } = game;
     const success = `${day ? 'Survived' : 'Won'} with ${game.stars} of 3 stars`;
     const question = game.step === 'predict' ? 'Which part will fail first?' : null;
     const result = report ? (report.failure?.headline ?? success) : question;
-    set(notice, 'textContent', game.notice || (progress.isUnsaved ? UNSAVED : ''));
+    set(notice, 'textContent', game.notice || (store.isSaving ? '' : UNSAVED));
     set(verdict, 'textContent', result ?? '');
   });
   return [notice, verdict];

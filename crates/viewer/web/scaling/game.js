@@ -5,6 +5,7 @@ import { Progress } from './progress.js';
 import { chosenIndex, controlsOf } from './tiers.js';
 
 /**
+ * @import { Shared } from './links.js'
  * @import { Model } from './model.js'
  * @import { Part, Prediction } from './prediction.js'
  * @typedef {'design' | 'predict' | 'result'} Step
@@ -30,11 +31,13 @@ export class Game {
   /** How a level's first design fails, until the reader changes it. @type {Scaling.Opening | null} */
   opening = null;
   isRunning = false;
-  /** A shared design or a solution earns no stars, and isn't saved until the reader changes it. */
+  /** A shared design or a solution earns no stars and is never saved, however it is changed. */
   isBorrowed = false;
   losses = 0;
   /** The bad day that the latest loss was on, if any. @type {Scaling.BadDay | null} */
   lostDay = null;
+  /** What would have saved that day. @type {Scaling.Remedy | null} */
+  remedy = null;
   hintsShown = 0;
   /** The estimate that the reader has just made. @type {number | null} */
   answered = null;
@@ -92,21 +95,26 @@ export class Game {
   /** @param {number} index */
   openLevel(index) {
     return this.#enqueue(async () => {
-      const draft = await this.#savedBoard(this.catalog.levels[index], 'draft');
+      const level = this.catalog.levels[index];
+      const draft = await this.#savedBoard(level, this.progress.get(level, 'draft'));
       this.#enter(draft ?? (await this.#startingBoard(index)));
       if (!draft) void this.#showOpening();
     });
   }
 
-  /** Opens and runs someone else's design. Throws if the code is invalid. @param {string} code */
-  async openShared(code) {
+  /** Opens and runs someone else's design. Throws if it is invalid. @param {Shared} shared */
+  async openShared({ code, day: dayId }) {
     const board = await this.model.open(code);
     const index = this.catalog.levels.findIndex(({ id }) => id === board.level);
     // A code without settings is how the guide links to a level.
     if (code.endsWith('/')) return this.openLevel(index);
+
+    const day = this.catalog.levels[index].badDays.find(({ id }) => id === dayId);
+    if (dayId !== undefined && !day) throw new Error(`this level has no bad day "${dayId}"`);
+
     this.#enter(board);
     Object.assign(this, { isBorrowed: true, notice: '' });
-    void this.run();
+    void this.#runShared(day);
   }
 
   /** @param {Scaling.Tier | null} tier */
@@ -130,7 +138,12 @@ export class Game {
   }
 
   startOver() {
-    return this.#edit(() => this.#startingBoard(this.index));
+    return this.#replace(() => this.#startingBoard(this.index));
+  }
+
+  /** Goes back to one of the reader's earlier designs for this level. @param {string} code */
+  restore(code) {
+    return this.#replace(async () => (await this.#savedBoard(this.level, code)) ?? this.board);
   }
 
   showSolution() {
@@ -175,6 +188,14 @@ export class Game {
     this.update({ day, report, prediction: null, isRunning: false, step: 'result' });
   }
 
+  /** A bad day only comes after a win. @param {Scaling.BadDay} [day] */
+  async #runShared(day) {
+    await this.run();
+    if (!day || !this.win) return;
+    this.#simulate(day);
+    await this.#reveal(null);
+  }
+
   /** Starts a run, which goes on while the reader thinks. @param {Scaling.BadDay | null} day */
   #simulate(day) {
     Object.assign(this, { day, report: null, prediction: null, opening: null });
@@ -200,24 +221,22 @@ export class Game {
     const { board, day, level, progress } = this;
     if (day) this.days.set(day.id, report);
     else if (report.won) this.win = report;
-    if (!report.won) this.#addLoss(day);
+    if (!report.won) this.#addLoss(day, report.failure?.remedy ?? null);
     if (guess) {
       this.prediction = judgePrediction(report, guess);
       progress.addPrediction(this.prediction.isRight);
     }
     if (this.isBorrowed) return;
     if (day) progress.addBadDay(level, day, report.won);
-    if (this.win) {
-      progress.stars.earn(this.index, this.stars);
-      progress.set(level, 'win', board.code);
-    }
+    if (this.win) progress.addWin(this.index, board.code, this.stars);
   }
 
-  /** @param {Scaling.BadDay | null} day */
-  #addLoss(day) {
+  /** @param {Scaling.BadDay | null} day @param {Scaling.Remedy | null} remedy */
+  #addLoss(day, remedy) {
+    const hasSameHints = remedy?.hints.join() === this.remedy?.hints.join();
+    if (!hasSameHints) this.hintsShown = 0;
     this.losses++;
-    if (day !== this.lostDay) this.hintsShown = 0;
-    this.lostDay = day;
+    Object.assign(this, { lostDay: day, remedy });
   }
 
   /** This is a real run, but it earns nothing, and doesn't name the part at fault. */
@@ -245,39 +264,56 @@ export class Game {
   #edit(describe) {
     return this.#enqueue(async () => {
       this.#setBoard(await describe());
-      this.progress.set(this.level, 'draft', this.board.code);
+      this.#saveDraft('');
     });
+  }
+
+  /** An edit that can be undone. @param {() => Promise<Scaling.Board>} describe */
+  #replace(describe) {
+    return this.#enqueue(async () => {
+      const { code } = this.board;
+      this.#setBoard(await describe());
+      if (code !== this.board.code) this.#saveDraft(code);
+    });
+  }
+
+  /** @param {string} replaced The code that Undo brings back, if any. */
+  #saveDraft(replaced) {
+    if (this.isBorrowed) return;
+    this.progress.set(this.level, 'draft', this.board.code);
+    this.progress.set(this.level, 'replaced', replaced);
   }
 
   /** @param {Scaling.Board} board */
   #setBoard(board) {
     this.#simulation = null;
     this.days.clear();
-    Object.assign(this, { board, step: 'design', isRunning: false, isBorrowed: false });
+    Object.assign(this, { board, step: 'design', isRunning: false });
     Object.assign(this, { day: null, report: null, prediction: null, win: null, opening: null });
   }
 
   /** @param {Scaling.Board} board */
   #enter(board) {
     this.#setBoard(board);
-    Object.assign(this, { tier: null, losses: 0, lostDay: null, hintsShown: 0, answered: null });
+    Object.assign(this, { tier: null, answered: null, isBorrowed: false });
+    Object.assign(this, { losses: 0, lostDay: null, remedy: null, hintsShown: 0 });
   }
 
   /** @param {number} index */
   async #startingBoard(index) {
     const { levels } = this.catalog;
     const { id, open, start } = levels[index];
-    const won = index && !open ? await this.#savedBoard(levels[index - 1], 'win') : null;
+    const best = index && !open ? this.progress.best(index - 1).code : '';
+    const won = await this.#savedBoard(levels[index - 1], best);
     return won ? this.model.start(id, won.design) : this.model.describe(id, start);
   }
 
-  /** @type {(level: Scaling.Level, name: string) => Promise<Scaling.Board | null>} */
-  async #savedBoard(level, name) {
-    const code = this.progress.get(level, name);
+  /** @type {(level: Scaling.Level, code: string) => Promise<Scaling.Board | null>} */
+  async #savedBoard(level, code) {
     if (!code) return null;
     const board = await this.model.open(code).catch(() => null);
     if (board?.level === level.id) return board;
-    this.notice = 'Your saved design couldn’t be read, so this level starts from its default.';
+    this.notice = 'Your saved design couldn’t be read.';
     return null;
   }
 }

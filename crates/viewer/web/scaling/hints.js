@@ -8,8 +8,8 @@ const OPEN_PROBLEM_ATTEMPTS = 3;
 
 /** @param {import('./game.js').Game} game */
 export function hints(game) {
-  const { level, lostDay, hintsShown } = game;
-  const available = lostDay && !level.open ? [lostDay.hint] : level.hints;
+  const { level, remedy, hintsShown } = game;
+  const available = remedy && !level.open ? remedy.hints : level.hints;
   const props = { 'data-key': 'hint', 'aria-describedby': hintsShown ? `hint-${hintsShown}` : null };
   const reveal = () => {
     game.update({ hintsShown: hintsShown + 1 });

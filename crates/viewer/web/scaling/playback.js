@@ -45,7 +45,11 @@ export class Playback {
 
   /** Plays a win from its start, and a loss from just before its failure. */
   cue() {
-    const failedAt = this.report?.failure?.request?.start;
+    const { failure, day, events } = this.report ?? {};
+    // A request that has vanished with its machine leaves no trace to replay.
+    const causedAt = failure && day ? events?.[0].at : undefined;
+    const failedAt = failure?.request?.start ?? causedAt;
+
     if (REDUCED_MOTION.matches) this.seek(failedAt ?? (this.report?.duration ?? 0) / 2, false);
     else this.seek((failedAt ?? 0) - LEAD_IN, true);
   }

@@ -11,7 +11,7 @@ const OVERLOAD_PERCENT = 110;
 const OVERLOAD_DURATION = 4 * SECOND;
 
 /**
- * Several parts can be overloaded at once, and then any of them is a right answer.
+ * Several parts can fail at once, and then any of them is a right answer.
  * @type {(report: Scaling.Report, guess: Part) => Prediction}
  */
 export function judgePrediction({ board, failure, usage, interval }, guess) {
@@ -21,6 +21,9 @@ export function judgePrediction({ board, failure, usage, interval }, guess) {
     const overloaded = usage[index].load.filter(load => load >= OVERLOAD_PERCENT);
     return isSamePart(tier, guess) && overloaded.length * interval >= OVERLOAD_DURATION;
   });
-  const isRight = isSamePart(guess, actual) || (actual !== 'nothing' && isOverloaded);
+  const isAlsoAtFault = (failure?.alsoAtFault ?? [])
+    .some(other => isSamePart(board.machines[other].tier, guess));
+  const hasFailedToo = isAlsoAtFault || (actual !== 'nothing' && isOverloaded);
+  const isRight = isSamePart(guess, actual) || hasFailedToo;
   return { guess, actual, isRight };
 }

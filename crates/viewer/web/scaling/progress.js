@@ -1,19 +1,15 @@
 /** Keeps each level's stars, designs, estimates, bad days and reasoning between visits. */
 import { Stars } from '../stage/stars.js';
-import { remembered } from '../stage/storage.js';
+import { store } from '../stage/storage.js';
 
 /** What doesn't belong to one level is stored under this name. */
 const GAME = { id: 'game' };
 
 export class Progress {
-  /** Whether the browser has failed to store something. */
-  isUnsaved = false;
-  /** The values that the browser failed to store. @type {Map<string, string>} */
-  #unsaved = new Map();
-
   /** @param {Scaling.Catalog} catalog */
   constructor({ levels, model }) {
     const rules = levels.map(({ id }) => ({ name: id }));
+    this.levels = levels;
     this.stars = new Stars(`scaling-${model}`, rules);
     /** The stars from the first model, which had no bad days. */
     this.earlierStars = new Stars('scaling', rules);
@@ -21,18 +17,29 @@ export class Progress {
 
   /** @type {(level: { id: string }, name: string) => string} */
   get(level, name) {
-    const key = storageKey(level, name);
-    return (this.#unsaved.get(key) ?? remembered(key) ?? '').trim();
+    return store.get(storageKey(level, name));
   }
 
   /** @type {(level: { id: string }, name: string, value: string) => void} */
   set(level, name, value) {
-    // `remembered` ignores an empty string, so a space stands in for it.
-    const key = storageKey(level, name),
-      text = value || ' ';
-    if (remembered(key, text) === text) this.#unsaved.delete(key);
-    else this.#unsaved.set(key, text);
-    this.isUnsaved = this.#unsaved.size > 0;
+    store.set(storageKey(level, name), value);
+  }
+
+  /** The winning design with the most stars. @param {number} index */
+  best(index) {
+    const level = this.levels[index];
+    const [stars, code] = this.get(level, 'best').split(' ');
+    if (code) return { stars: Number(stars) || 0, code };
+
+    // Up to version 0.5, the game kept the latest win, without its stars.
+    const latest = this.get(level, 'win');
+    return { stars: latest ? this.stars.of(index) : 0, code: latest };
+  }
+
+  /** @type {(index: number, code: string, stars: number) => void} */
+  addWin(index, code, stars) {
+    if (stars >= this.best(index).stars) this.set(this.levels[index], 'best', `${stars} ${code}`);
+    this.stars.earn(index, stars);
   }
 
   /**
@@ -80,4 +87,4 @@ export class Progress {
 }
 
 /** @type {(level: { id: string }, name: string) => string} */
-const storageKey = (level, name) => `splitbrain-scaling/${level.id}/${name}`;
+const storageKey = (level, name) => `scaling/${level.id}/${name}`;

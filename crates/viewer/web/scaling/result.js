@@ -3,6 +3,7 @@ import { h } from '../dom.js';
 import { tourRoot } from '../site/assets.js';
 import { isStandalone } from '../site/save.js';
 import { marked } from '../stage/questions.js';
+import { borrowedNote } from './borrowed.js';
 import { hints } from './hints.js';
 import { duration } from './numbers.js';
 import { predictionResult } from './predict.js';
@@ -34,7 +35,7 @@ export function resultPanel(game, playback) {
   const hasRecoveryTime = !day && report.events.some(({ machines }) => machines.length > 0);
   return [
     predictionResult(game),
-    game.isBorrowed && help('You only keep the stars that your own designs earn.'),
+    borrowedNote(game),
     report.failure ? loss(game, report.failure, playback) : win(game),
     heading(day ? `Goals: ${day.title}` : 'Goals'),
     day && help(marked(day.brief)),
@@ -44,24 +45,27 @@ export function resultPanel(game, playback) {
     heading('Measurements'),
     pairs(report.measurements),
     actions(
-      button('Share', () => shareDialog(report.board)),
+      button('Share', () => shareDialog(game)),
       button('Save to portfolio', () => portfolioDialog(game)),
     ),
   ];
 }
 
 /** @param {Game} game @param {Scaling.Failure} failure @param {Playback} playback */
-function loss(game, { headline, explanation, lesson, machine, request }, playback) {
-  const tier = machine === null ? null : game.board.machines[machine].tier;
-  const canChange = tier && controlsOf(game.controls, tier).length > 0;
+function loss(game, failure, playback) {
+  const { headline, explanation, machine, request, remedy } = failure;
   return [
     h('div', { className: 'callout lost' },
+      game.day && h('p', null, `A bad day: ${game.day.title}`),
       heading(headline),
       h('p', null, marked(explanation)),
-      lessonLink(lesson)),
+      game.day && !remedy && h('p', null, 'We tried the usual fixes, and none of them was enough.'),
+      reading(failure),
+      remedy?.isAffordable === false &&
+        h('p', null, 'Our fix went over budget, so you may have to save money elsewhere.')),
     actions(
-      button('Change the design', () => game.select(canChange ? tier : null), PRIMARY),
-      request && button('Replay failure', () => playback.cue()),
+      button('Change the design', () => game.select(tierToChange(game, failure)), PRIMARY),
+      machine !== null && button('Replay failure', () => playback.cue()),
       game.win && nextLevel(game, {}),
     ),
     hints(game),
@@ -75,11 +79,29 @@ function loss(game, { headline, explanation, lesson, machine, request }, playbac
   ];
 }
 
+/**
+ * The tier at fault, unless the fix is somewhere else.
+ * @type {(game: Game, failure: Scaling.Failure) => Scaling.Tier | null}
+ */
+function tierToChange({ board, controls }, { machine, remedy }) {
+  if (machine === null) return null;
+  const { tier } = board.machines[machine];
+  const ids = controlsOf(controls, tier).map(({ id }) => id);
+  const canHelp = ids.some(id => !remedy || remedy.controls.includes(id));
+  return canHelp ? tier : null;
+}
+
+/** @param {Scaling.Failure} failure */
+function reading({ lessons, remedy }) {
+  const links = lessons.map((lesson, position) => [position > 0 && ' and ', lessonLink(lesson)]);
+  return h('p', null, remedy ? 'Read what would have saved this day: ' : 'Read: ', links);
+}
+
 /** A page that was saved on its own has no other lessons. @param {Scaling.Lesson} lesson */
 function lessonLink({ title, page, section }) {
-  if (isStandalone()) return help(`The full guide explains this in “${title}”.`);
+  if (isStandalone()) return `“${title}” in the full guide`;
   const href = `${tourRoot()}${page}.html#${section}`;
-  return h('p', null, 'Read: ', h('a', { href, target: '_blank', className: 'lesson' }, title));
+  return h('a', { href, target: '_blank', className: 'lesson' }, title);
 }
 
 /** @param {Game} game */

@@ -3,27 +3,20 @@ import { refusal } from '../api.js';
 import { fill, h } from '../dom.js';
 import { marked } from '../stage/questions.js';
 import { downloadPage, isLocal } from '../stage/share.js';
+import { FRAGMENT, readShared, sharedText } from './links.js';
 import { designNote } from './note.js';
 import { PRIMARY, actions, button, help, openDialog } from './widgets.js';
 
 /** @import { Game } from './game.js' */
 
-export const FRAGMENT = '#design=';
-
-/** Extracts the code from a link, or tidies a pasted code. @type {(text: string) => string} */
-export const codeIn = text =>
-  (text.split(FRAGMENT).at(-1) ?? '')
-    // Some chat programs escape the punctuation in a link.
-    .replace(/%(2C|2F|3D)/gi, escaped => decodeURIComponent(escaped))
-    .replace(/[`\s]/g, '');
-
 /** @type {(error: unknown) => string} */
 export const invalidLink = error =>
   `That design couldn’t be opened. Check that you copied all of it. ${refusal(error)}`;
 
-/** @param {Scaling.Board} board */
-export function shareDialog({ code, level }) {
+/** @param {Game} game */
+export function shareDialog({ board, day }) {
   const status = h('p', { role: 'status' }),
+    code = sharedText(board, day),
     fragment = FRAGMENT + code;
   /** @type {(name: string, value: string) => HTMLElement} */
   const copyable = (name, value) => {
@@ -40,11 +33,12 @@ export function shareDialog({ code, level }) {
     return h('div', { className: 'split' }, input, button(`Copy ${name}`, copy));
   };
   const save = () =>
-    downloadPage(fragment, `my-${level}-design.html`).then(
+    downloadPage(fragment, `my-${board.level}-design.html`).then(
       () => fill(status, 'Saved. Send the file!'),
       error => fill(status, refusal(error)),
     );
   openDialog('Share this design',
+    day && h('p', null, `It will open on this bad day: ${day.title}.`),
     isLocal() && [
       h('p', null, 'Send the game as a single file that opens with your design.'),
       actions(button('Save as a page', save, PRIMARY)),
@@ -63,7 +57,7 @@ export function importDialog(game) {
   /** @param {Event} event */
   const onsubmit = event => {
     event.preventDefault();
-    game.openShared(codeIn(input.value)).then(
+    game.openShared(readShared(input.value)).then(
       () => dialog.close(),
       error => fill(status, invalidLink(error)),
     );

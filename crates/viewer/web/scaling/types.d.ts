@@ -15,7 +15,7 @@ declare namespace Scaling {
     | 'users' | 'cdn' | 'balancer' | 'storage' | 'app' | 'cache' | 'queue' | 'worker' | 'database';
 
   interface Catalog {
-    /** Changes whenever a design can get a different result. */
+    /** Changes whenever a design that won a run can now lose it. */
     model: number;
     levels: Level[];
     controls: Control[];
@@ -67,7 +67,6 @@ declare namespace Scaling {
     id: string;
     title: string;
     brief: string;
-    hint: string;
     goals: { id: string; text: string }[];
   }
 
@@ -77,6 +76,8 @@ declare namespace Scaling {
     design: Design;
     /** The level and design as a string that is safe in a URL fragment. */
     code: string;
+    /** The same, in a form that is rejected if its end is cut off. */
+    codeForSharing: string;
     cost: number;
     bill: { tier: Tier; item: string; cost: number }[];
     /** The names of the moving parts, such as "CDN". */
@@ -155,10 +156,24 @@ declare namespace Scaling {
     headline: string;
     /** The bottleneck or cause, with its measurements. */
     explanation: string;
-    lesson: Lesson;
+    /** The sections that teach the remedy. Without one, the section that explains the failure. */
+    lessons: Lesson[];
     /** The machine at fault, and one affected request. Null if the design only costs too much. */
     machine: number | null;
     request: Request | null;
+    /** The machines that share the blame. */
+    alsoAtFault: number[];
+    /** Only a `run` of a bad day looks for one. */
+    remedy?: Remedy | null;
+  }
+
+  /** A changed design that has been run on the same bad day, and has survived it. */
+  interface Remedy {
+    code: string;
+    isAffordable: boolean;
+    /** The IDs of the controls that it changes. */
+    controls: string[];
+    hints: string[];
   }
 
   interface Request {

@@ -5,8 +5,9 @@ use std::ops::Range;
 use splitbrain_core::NodeId;
 
 use super::lessons::{self, Lesson};
+use super::verdict;
 use crate::bad_day::{self, BadDay};
-use crate::design::{Cells, Feeds, Keys, Refresh, ShardKey, Shedding, Tier};
+use crate::design::{Cells, Delivery, Feeds, Keys, Refresh, ShardKey, Shedding, Tier};
 use crate::format::{number, ratio, rounded};
 use crate::scenario::SECOND;
 use crate::setup::Setup;
@@ -16,6 +17,10 @@ use crate::site::resource::Resource;
 
 /// A second of samples is noisy, so only a load above this counts as a burst.
 const BURST_PERCENT: u64 = 125;
+/// Below this load, a machine has no queue to speak of.
+const BUSY_PERCENT: u64 = 60;
+/// The picture's loads include retries, so the text mentions them once they add this much.
+const VISIBLE_RETRIES_PERCENT: u64 = 5;
 
 /// The machine at fault, and what went wrong there.
 pub(super) struct Cause {
@@ -26,29 +31,40 @@ pub(super) struct Cause {
 
 /// `suspect` is where a request has waited during this span.
 pub(super) fn explain(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Cause {
-    let is_amplified = suspect.with_retries > 100 && 2 * suspect.with_retries > 3 * suspect.percent;
-    let is_storm = is_amplified && run.setup.design.shedding == Shedding::Off;
+    let is_storm = suspect.with_retries > 100 && 2 * suspect.with_retries > 3 * suspect.percent;
     let is_aftermath = run.setup.day.and_then(BadDay::aftermath).as_ref() == Some(span);
     if is_storm && is_aftermath && suspect.percent <= 100 {
         return aftermath(run, suspect, span);
     }
+
     // Retries can keep a queue full long after a burst has started it, and move it elsewhere.
     let burst = worst_second(run, span).filter(|_| suspect.percent <= 100);
-    let (usage, when) = burst.unwrap_or_else(|| (*suspect, span.clone()));
+    let (mut usage, when) = burst.unwrap_or_else(|| (*suspect, span.clone()));
+    if usage.with_retries < BUSY_PERCENT {
+        usage = verdict::busiest(run, &when);
+    }
 
     let mut sentences = vec![measured(run.setup, &usage, is_storm)];
-    let mut lesson = if usage.percent > 100 { lessons::SIZING } else { lessons::QUEUES };
-    if let Some((reason, about)) = extra_work(run, &usage, &when) {
+    let mut lesson = match usage.resource {
+        Resource::Uplink => lessons::BANDWIDTH,
+        Resource::Lock => lessons::CHECKOUT,
+        _ if usage.percent > 100 => lessons::SIZING,
+        _ => lessons::QUEUES,
+    };
+
+    // Where the work comes from only matters if there is a lot of it.
+    let is_busy = usage.percent >= BUSY_PERCENT;
+    if let Some((reason, about)) = extra_work(run, &usage, &when).filter(|_| is_busy) {
         sentences.push(reason);
         lesson = about;
-    } else if run.setup.day.is_some() && usage.percent > 100 {
-        lesson = lessons::OVERLOAD;
     }
     if is_storm {
         sentences.push(storm(run.setup, suspect));
         if usage.percent <= 100 {
             lesson = lessons::RETRY_STORM;
         }
+    } else if usage.with_retries >= usage.percent + VISIBLE_RETRIES_PERCENT {
+        sentences.push(format!("With retries, its load averages {}%.", number(usage.with_retries)));
     }
     Cause { machine: usage.machine.0, text: sentences.join(" "), lesson }
 }
@@ -59,7 +75,11 @@ fn aftermath(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Cause {
     let usages = machines.map(|machine| run.usage(machine.id, span));
     let worst = usages.max_by_key(|usage| usage.with_retries).unwrap_or(*suspect);
     let usual = run.usage(worst.machine, &(SECOND..bad_day::START));
-    let text = format!("{} {}", measured(run.setup, &usual, true), storm(run.setup, &worst));
+    let (load, name) = (usual.percent, resource_name(run.setup, &usual));
+    let text = format!(
+        "Before the trouble, your traffic took {load}% of {name}. {}",
+        storm(run.setup, &worst)
+    );
     Cause { machine: worst.machine.0, text, lesson: lessons::RETRY_STORM }
 }
 
@@ -86,6 +106,10 @@ fn measured(setup: &Setup, usage: &Usage, is_storm: bool) -> String {
         _ if load <= 100 && is_storm => {
             format!("New requests only need {load}% of {}.", resource_name(setup, usage))
         }
+        _ if load < BUSY_PERCENT => format!(
+            "Even {} is only {load}% busy on average, so the trouble comes in short bursts.",
+            resource_name(setup, usage)
+        ),
         _ if load <= 100 => format!(
             "Your traffic takes {load}% of {}. Requests arrive in random bursts, and that leaves too little room to catch up.",
             resource_name(setup, usage)
@@ -124,12 +148,16 @@ fn resource_name(setup: &Setup, usage: &Usage) -> String {
 }
 
 fn storm(setup: &Setup, usage: &Usage) -> String {
-    format!(
-        "Users give up after {} s and retry, which takes {} to {}%. By the time a request gets its turn, nobody is waiting for it anymore.",
-        USER_TIMEOUT / SECOND,
-        resource_name(setup, usage),
-        number(usage.with_retries)
-    )
+    let (name, load) = (resource_name(setup, usage), number(usage.with_retries));
+    match setup.design.shedding {
+        Shedding::On => {
+            format!("Users retry the requests that fail, which takes {name} to {load}%.")
+        }
+        Shedding::Off => format!(
+            "Users give up after {} s and retry, which takes {name} to {load}%. This is a retry storm: by the time a request gets its turn, nobody is waiting for it anymore.",
+            USER_TIMEOUT / SECOND
+        ),
+    }
 }
 
 /// Says where a machine's work comes from, if that isn't simply the traffic.
@@ -142,12 +170,12 @@ fn extra_work(run: &Run<'_>, usage: &Usage, span: &Range<u64>) -> Option<(String
             "Each post is added to {} feeds, although people now post more often than they read their feeds.",
             scenario.followers
         );
-        return Some((reason, lessons::JOBS));
+        return Some((reason, lessons::FAN_OUT));
     }
     if is_fan_out && design.feeds == Feeds::Push {
         let followers = rounded(scenario.celebrity_followers);
         let reason = format!("The celebrity's post alone has to be added to {followers} feeds.");
-        return Some((reason, lessons::JOBS));
+        return Some((reason, lessons::FAN_OUT));
     }
     let sheds_slight_overload =
         design.shedding == Shedding::On && usage.resource == Resource::Disk && usage.percent <= 108;
@@ -167,8 +195,11 @@ fn extra_work(run: &Run<'_>, usage: &Usage, span: &Range<u64>) -> Option<(String
         }
         (Some(BadDay::HotShard), _) if sheds_slight_overload => (
             "Writes may take a second, so a queue could have absorbed that. Load shedding rejects them after 100 ms instead.",
-            lessons::OVERLOAD,
+            lessons::BACKFIRE,
         ),
+        _ if tier == Tier::App && design.delivery == Delivery::FastPoll => {
+            ("Most of its requests are polls for new messages.", lessons::DELIVERY)
+        }
         (_, Cells::On) if tier == Tier::App => {
             ("The servers in other cells can't help out.", lessons::CELLS)
         }
@@ -207,7 +238,7 @@ fn database_work(
     match usage.resource {
         _ if design.active_shards() < design.shards => Some((
             "All recent rows are in the same range of dates, so the other shards are idle.",
-            lessons::HOT_KEYS,
+            lessons::SHARDS,
         )),
         Resource::Disk if design.keys == Keys::On => Some((
             "Each write also stores an idempotency key, and every replica repeats both.",
@@ -217,17 +248,17 @@ fn database_work(
             Some(("Replicas don't help, because each one repeats every write.", lessons::SHARDS))
         }
         Resource::Cpu if *day == Some(BadDay::ColdCache) => {
-            Some(("It has to answer everything that the cache used to.", lessons::CACHES))
+            Some(("It has to answer everything that the cache used to.", lessons::COLD_CACHE))
         }
         Resource::Cpu if can_fan_out && is_mostly("feed-ns") => {
-            Some(("Much of that work is building feeds.", lessons::JOBS))
+            Some(("Much of that work is building feeds.", lessons::FAN_OUT))
         }
         Resource::Cpu if design.shard_key == ShardKey::Random => {
             Some(("With rows split at random, every read has to ask every shard.", lessons::SHARDS))
         }
         Resource::Cpu if has_lost_cache => Some((
             "It also has to rebuild everything that the crashed Redis server held.",
-            lessons::CACHES,
+            lessons::COLD_CACHE,
         )),
         _ => None,
     }

@@ -10,11 +10,10 @@ use super::{playback, verdict};
 use crate::bad_day::{BadDay, RECOVERY, START};
 use crate::checker::{Outcome, Period};
 use crate::design::{
-    Cells, Checkout, Invalidation, PROCESSES_PER_CORE, Placement, Reads, Retries, SecondRegion,
-    State, Tier,
+    Cells, Checkout, Invalidation, Placement, Reads, Retries, SecondRegion, State, Tier,
 };
 use crate::format::{duration, number, percent, rounded, tenths_of_percent};
-use crate::goals::Goal;
+use crate::goals::{self, Goal};
 use crate::pricing;
 use crate::request::{Error, Request};
 use crate::scenario::{Kind, Product, TICKETS};
@@ -24,15 +23,27 @@ use crate::simulation::Run;
 use crate::topology::OCEAN_LATENCY;
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Failure {
     headline: String,
     explanation: String,
-    lesson: Lesson,
-    machine: Option<u16>,
+    lessons: Vec<Lesson>,
+    pub(super) machine: Option<u16>,
+    /// The machines that share the blame.
+    also_at_fault: Vec<u16>,
     request: Option<Value>,
 }
 
-pub(super) fn explain(run: &Run<'_>, goal: Goal) -> Failure {
+/// Explains the first goal that the run has missed, or else the first that it couldn't test.
+pub(super) fn explain(run: &Run<'_>) -> Option<Failure> {
+    let results =
+        goals::of(run.setup).into_iter().map(|(goal, _)| (goal, verdict::check(run, goal).0));
+    let unmet = results.filter(|(_, met)| *met != Some(true));
+    let (goal, _) = unmet.min_by_key(|(_, met)| met.is_none())?;
+    Some(explain_goal(run, goal))
+}
+
+fn explain_goal(run: &Run<'_>, goal: Goal) -> Failure {
     let Run { setup, analysis, .. } = run;
     let noun = setup.scenario.product.noun();
     let (rule, headline) = match goal {
@@ -68,17 +79,28 @@ pub(super) fn explain(run: &Run<'_>, goal: Goal) -> Failure {
             (trace(run, request, phase.unwrap_or(&analysis.phases[0])), outcome)
         }
     };
-    failure(headline, cause, Some(playback::request(setup, request, outcome)))
+    failure(&headline, cause, Some(playback::request(setup, request, outcome)))
 }
 
-fn failure(headline: String, cause: Cause, request: Option<Value>) -> Failure {
+fn failure(headline: &str, cause: Cause, request: Option<Value>) -> Failure {
     let Cause { machine, text, lesson } = cause;
-    Failure { headline, explanation: text, lesson, machine: Some(machine), request }
+    Failure {
+        lessons: vec![lesson],
+        machine: Some(machine),
+        request,
+        ..without_request(headline, text)
+    }
 }
 
 fn without_request(headline: &str, explanation: String) -> Failure {
-    let lesson = lessons::SIZING;
-    Failure { headline: headline.into(), explanation, lesson, machine: None, request: None }
+    Failure {
+        headline: headline.into(),
+        explanation,
+        lessons: vec![lessons::SIZING],
+        machine: None,
+        also_at_fault: Vec::new(),
+        request: None,
+    }
 }
 
 fn slow_sale(run: &Run<'_>) -> Failure {
@@ -86,8 +108,8 @@ fn slow_sale(run: &Run<'_>) -> Failure {
     let text =
         format!("Too few buyers got into checkout, so you only sold {sold} of the {all} tickets.");
     let cause =
-        Cause { machine: first(run.setup, Tier::Balancer), text, lesson: lessons::OVERLOAD };
-    failure("The sale is too slow".into(), cause, None)
+        Cause { machine: first(run.setup, Tier::Balancer), text, lesson: lessons::CHECKOUT };
+    failure("The sale is too slow", cause, None)
 }
 
 fn unhidden_errors(run: &Run<'_>) -> Failure {
@@ -95,13 +117,24 @@ fn unhidden_errors(run: &Run<'_>) -> Failure {
     let total = analysis.sum(|interval| interval.total);
     let failed = analysis.sum(|interval| interval.failed);
     let share = tenths_of_percent((1_000 * failed).div_ceil(total.max(1)));
-    let text = "Until the health checks noticed, most requests went to machines that were gone. Another try would have worked, but the retry budget was used up at once.";
+    let headline = format!("{share} of the day's requests end in an error");
+
     let failover = START..START + RECOVERY;
-    let cause = match setup.design.retries {
-        Retries::Budget => Cause { machine: 0, text: text.into(), lesson: lessons::RETRY_BUDGET },
-        Retries::Always => bottleneck::explain(run, &verdict::busiest(run, &failover), &failover),
+    let busiest = verdict::busiest(run, &failover);
+    if setup.design.retries == Retries::Always && busiest.with_retries > 100 {
+        return failure(&headline, bottleneck::explain(run, &busiest, &failover), None);
+    }
+
+    let retries = match setup.design.retries {
+        Retries::Budget => "They needed another try, but the retry budget was used up at once.",
+        Retries::Always => "Some of them ran out of tries before the failover was over.",
     };
-    failure(format!("{share} of the day's requests end in an error"), cause, None)
+    let text = format!(
+        "Until the health checks noticed, requests went to the app servers and databases that had gone dark. {retries}"
+    );
+    let cause = Cause { machine: first(setup, Tier::App), text, lesson: lessons::BACKFIRE };
+    let also_at_fault = run.crashes.iter().map(|(_, machine)| machine.0).collect();
+    Failure { also_at_fault, ..failure(&headline, cause, None) }
 }
 
 fn over_budget(setup: &Setup) -> Failure {
@@ -137,7 +170,7 @@ fn explain_outage(run: &Run<'_>, goal: Goal) -> Failure {
     let example =
         example.or_else(|| run.analysis.sample.iter().max_by_key(|(request, _)| wait(request)));
     let request = example.map(|(request, outcome)| playback::request(run.setup, request, *outcome));
-    failure(headline, cause, request)
+    failure(&headline, cause, request)
 }
 
 fn symptom(run: &Run<'_>, goal: Goal, phase: &Period) -> String {
@@ -167,7 +200,8 @@ fn related_crash(run: &Run<'_>, cause: &Cause) -> Option<String> {
     let tier = |machine: u16| run.setup.machines[usize::from(machine)].tier;
     let blamed = tier(cause.machine);
     let crashed = |wanted| run.crashes.iter().find(|(_, machine)| tier(machine.0) == wanted);
-    let is_rebuilding = blamed == Tier::Database && cause.lesson == lessons::CACHES;
+    let is_rebuilding =
+        blamed == Tier::Database && [lessons::CACHES, lessons::COLD_CACHE].contains(&cause.lesson);
     let (_, machine) =
         crashed(Tier::Cache).filter(|_| is_rebuilding).or_else(|| crashed(blamed))?;
     Some(run.setup.name(machine.0))
@@ -191,7 +225,7 @@ fn trace(run: &Run<'_>, request: &Request, phase: &Period) -> Cause {
         let delay = duration(hop.work);
         let text =
             format!("The message was saved, but Bob's app didn't ask for it until {delay} later.");
-        return Cause { machine: hop.machine, text, lesson: lessons::JOBS };
+        return Cause { machine: hop.machine, text, lesson: lessons::DELIVERY };
     }
     bottleneck::explain(run, &usage, &phase.span)
 }
@@ -231,14 +265,14 @@ fn rejection(setup: &Setup, request: &Request) -> Option<Cause> {
         Error::NoServer if design.cells == Cells::On => {
             (app, "One of your cells has no app server left.".into(), lessons::CELLS)
         }
-        Error::NoServer => (app, "That was your only app server.".into(), lessons::BALANCING),
+        Error::NoServer => (app, "That was your only app server.".into(), lessons::STATELESS),
         Error::NoWorker if design.workers == 0 => {
             let text = "There are no workers to hold the WebSocket connections.";
-            (source, text.into(), lessons::JOBS)
+            (source, text.into(), lessons::DELIVERY)
         }
         Error::NoWorker => {
             let text = "Your only worker crashed, so nothing is delivered.";
-            (first(setup, Tier::Worker), text.into(), lessons::JOBS)
+            (first(setup, Tier::Worker), text.into(), lessons::HEADROOM)
         }
         Error::NoDatabase => return Some(no_database(setup)),
         Error::NoReplica => {
@@ -247,7 +281,7 @@ fn rejection(setup: &Setup, request: &Request) -> Option<Cause> {
         }
         Error::MissingPhoto if design.state == State::Sticky => {
             let text = "The only copy of this photo was stored on App server 1.";
-            (app, text.into(), lessons::BALANCING)
+            (app, text.into(), lessons::STATELESS)
         }
         Error::MissingPhoto => {
             let text = format!(
@@ -255,12 +289,12 @@ fn rejection(setup: &Setup, request: &Request) -> Option<Cause> {
                 request.key % design.servers + 1,
                 setup.name(source)
             );
-            (source, text, lessons::BALANCING)
+            (source, text, lessons::STATELESS)
         }
         Error::TooManyConnections => {
             let cores = design.cores * design.servers * design.regions();
             let [cores, wanted, limit] =
-                [cores, cores * PROCESSES_PER_CORE, design.connection_limit()].map(number);
+                [cores, design.processes(), design.connection_limit()].map(number);
             let text = format!(
                 "Your {cores} app cores run {wanted} processes, and each one wants its own connection. PostgreSQL only accepts {limit}."
             );
@@ -271,13 +305,17 @@ fn rejection(setup: &Setup, request: &Request) -> Option<Cause> {
 }
 
 fn no_database(setup: &Setup) -> Cause {
-    let (tier, text) = match setup.design.database {
-        Placement::Colocated => {
-            (Tier::App, "PostgreSQL ran on App server 1, and went down with it.")
+    let (tier, text, lesson) = match setup.design.database {
+        Placement::Colocated => (
+            Tier::App,
+            "PostgreSQL ran on App server 1, and went down with it.",
+            lessons::STATELESS,
+        ),
+        Placement::Separate => {
+            (Tier::Database, "The database has no replica to take over.", lessons::FAILOVER)
         }
-        Placement::Separate => (Tier::Database, "The database has no replica to take over."),
     };
-    Cause { machine: first(setup, tier), text: text.into(), lesson: lessons::FAILOVER }
+    Cause { machine: first(setup, tier), text: text.into(), lesson }
 }
 
 fn unlocked_sale(purchase: &Request) -> Cause {
@@ -302,7 +340,7 @@ fn lost_writes(run: &Run<'_>) -> Cause {
         "The replica that took over was {} behind. It had never heard of about {lost} {consequence}.",
         duration(REPLICA_LAG_US)
     );
-    Cause { machine: first(setup, Tier::Database), text, lesson: lessons::FAILOVER }
+    Cause { machine: first(setup, Tier::Database), text, lesson: lessons::SYNC_REPLICATION }
 }
 
 fn repeated_write(run: &Run<'_>, write: &Request) -> Cause {
@@ -346,7 +384,11 @@ fn stale_read(setup: &Setup, request: &Request) -> Cause {
         }
     };
     let text = format!("{name} returned the old value. {reason}");
-    Cause { machine: request.source, text, lesson: lessons::STALE_CACHE }
+    let has_replica_reads = design.reads != Reads::Primary || design.regions() > 1;
+    let is_due_to_replicas = has_replica_reads && design.invalidation != Invalidation::Expiry;
+    let lesson =
+        if is_due_to_replicas { lessons::CACHE_BEHIND_REPLICA } else { lessons::STALE_CACHE };
+    Cause { machine: request.source, text, lesson }
 }
 
 /// The first machine of a tier, or else the users.

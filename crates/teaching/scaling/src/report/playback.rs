@@ -7,7 +7,8 @@ use crate::checker::{INTERVAL, Outcome, Period};
 use crate::request::{Hop, Request};
 use crate::scenario::{CELEBRITY_POSTS_AT, DURATION, Kind, Product, SECOND};
 use crate::setup::Setup;
-use crate::simulation::{Run, Usage};
+use crate::simulation::Run;
+use crate::site::resource::Resource;
 use crate::topology::Machine;
 
 pub(super) fn request(setup: &Setup, request: &Request, outcome: Outcome) -> Value {
@@ -75,9 +76,9 @@ pub(super) fn usage(run: &Run<'_>) -> Value {
     let machine = |&Machine { id, .. }: &Machine| {
         // A machine gets only a few simulated requests per interval, so this averages a second.
         let ends = spans().map(|span| span.end.max(SECOND));
-        let busiest = ends.map(|end| run.usage(id, &(end - SECOND..end)));
-        let describe = |Usage { with_retries, resource, .. }| {
-            (with_retries, if with_retries == 0 { "" } else { resource.name() })
+        let busiest = ends.map(|end| run.load(id, &(end - SECOND..end)));
+        let describe = |(resource, percent): (Resource, u64)| {
+            (percent, if percent == 0 { "" } else { resource.name() })
         };
         let (load, resource): (Vec<_>, Vec<_>) = busiest.map(describe).unzip();
         let queue = Value::from_iter(spans().map(|span| run.longest_queue(id, span)));

@@ -6,7 +6,7 @@ use crate::bad_day::BadDay;
 use crate::checker::{Period, Rule};
 use crate::design::Tier;
 use crate::format::{duration, number, percent, rounded, tenths_of_percent};
-use crate::goals::{ERRORS_MAX, Goal, SOLD_PERCENT};
+use crate::goals::{self, ERRORS_MAX, Goal, SOLD_PERCENT};
 use crate::pricing;
 use crate::scenario::{DURATION, Product, SECOND, TICKETS};
 use crate::setup::Setup;
@@ -56,6 +56,10 @@ pub(super) fn check(run: &Run<'_>, goal: Goal) -> Result {
             (Some(cost <= setup.level.budget), format!("${}", number(cost)))
         }
     }
+}
+
+pub(super) fn is_won(run: &Run<'_>) -> bool {
+    goals::of(run.setup).into_iter().all(|(goal, _)| check(run, goal).0 == Some(true))
 }
 
 /// Whether the site keeps up for as long as nothing crashes.

@@ -6,7 +6,7 @@ use splitbrain_core::NodeId;
 
 use super::resource::{Demand, Resource};
 use super::{Cx, Next, Site, now, zipf};
-use crate::design::{Cdn, Cells, State, Tier};
+use crate::design::{Cdn, State, Tier};
 use crate::request::{Error, Request, Step};
 use crate::scenario::{Kind, MS, PHOTO_BYTES, SECOND};
 
@@ -96,9 +96,9 @@ impl Site {
         cdn.map_or(reply, |cdn| Next::Go(cdn.id, Step::FillCdn))
     }
 
-    /// The servers of the request's cell take turns. Without cells, the whole site is one.
+    /// The servers of the request's cell take turns.
     fn app_server(&mut self, request: &Request) -> Option<NodeId> {
-        let cells = if self.design.cells == Cells::On { self.design.shards } else { 1 };
+        let cells = self.design.cell_count();
         let owner = if request.kind == Kind::Popular { request.serial } else { request.key };
         let cell = self.shard_of(owner) % cells;
         let turn = self.edge.turns.entry(cell).or_default();

@@ -33,6 +33,10 @@ pub(crate) fn run(code: &str) -> Value {
     respond(&json!({"op": "run", "code": code})).unwrap()
 }
 
+pub(crate) fn run_on(code: &str, day: &str) -> Value {
+    respond(&json!({"op": "run", "code": code, "day": day})).unwrap()
+}
+
 pub(crate) fn assess(code: &str) -> Value {
     respond(&json!({"op": "assess", "code": code})).unwrap()
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::game::{best_with, catalog, level, met, open, respond};
+use super::sections;
 
 /// Changes to a level's best design, the goal that each one misses, and part of its explanation. A
 /// bad day follows its level after a slash.
@@ -51,7 +52,7 @@ const MISTAKES: &[[&str; 4]] = &[
     ["regions", "region=servers", "speed", "Asia has no"],
     ["regions", "reads=primary", "speed", "the primary in America"],
     ["regions", "invalidation=write", "freshness", "the author's region"],
-    ["regions/flood", "shedding=off", "recovery", "New requests only need"],
+    ["regions/flood", "shedding=off", "recovery", "Before the trouble"],
     ["regions/flood", "cells=off", "service", "reaches every server"],
     ["regions/flood", "shard-key=random,database-cores=16", "service", "reaches every cell"],
     ["tickets", "checkout=unlocked", "unique-tickets", "the same free ticket"],
@@ -59,7 +60,9 @@ const MISTAKES: &[[&str; 4]] = &[
     ["tickets", "admit=900", "sell-out", "Too few buyers"],
     ["tickets", "replication=async", "unique-tickets", "sold those tickets again"],
     ["chat", "delivery=slow-poll,servers=8,database-cores=8", "freshness", "didn't ask for it"],
-    ["chat", "delivery=fast-poll", "speed", "App server"],
+    ["chat", "delivery=fast-poll", "speed", "polls for new messages"],
+    ["chat", "replicas=1", "crashes", "takes a third machine"],
+    ["chat", "workers=0", "freshness", "no workers to hold"],
     ["chat", "workers=1", "freshness", "Your only worker"],
     ["chat", "cells=on,cores=8,servers=4", "crashes", "no app server left"],
 ];
@@ -67,6 +70,7 @@ const MISTAKES: &[[&str; 4]] = &[
 /// Changes that only add a moving part, which costs the second star.
 const SPARE_PARTS: &[[&str; 2]] = &[
     ["launch", "database=separate"],
+    ["connections", "shedding=on"],
     ["feeds", "invalidation=log"],
     ["shards", "refresh=lease"],
     ["tickets", "connections=pooled"],
@@ -83,21 +87,19 @@ fn check_mistakes(half: usize) {
         let order = json!({"op": "run", "code": best_with(id, change), "day": day});
         let report = respond(&order).unwrap();
         let explanation = report["failure"]["explanation"].as_str().unwrap_or_default();
-        if met(&report, goal) == false && explanation.contains(expected) {
-            check_link(&report["failure"]["lesson"]);
-        } else {
+        if met(&report, goal) != false || !explanation.contains(expected) {
             surprises.push(format!("{place} with {change}: {}: {explanation}", met(&report, goal)));
+            continue;
+        }
+
+        // Any further changes only keep other problems out of the way.
+        let (control, _) = change.split_once('=').unwrap();
+        if !sections::teach(&report, control) {
+            let linked = sections::linked(&report);
+            surprises.push(format!("{place} with {change}: {linked:?} don't teach {control}"));
         }
     }
     assert!(surprises.is_empty(), "{surprises:#?}");
-}
-
-fn check_link(lesson: &Value) {
-    let page = lesson["page"].as_str().unwrap();
-    let path = format!("{}/../../../tour/{page}.html", env!("CARGO_MANIFEST_DIR"));
-    let html = std::fs::read_to_string(path).unwrap();
-    let section = &lesson["section"];
-    assert!(section == "" || html.contains(&format!("id={section}")), "{lesson}");
 }
 
 #[test]
