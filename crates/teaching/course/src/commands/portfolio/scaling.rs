@@ -251,6 +251,8 @@ fn check(claim: &DesignClaim, design: &Design, is_same_version: bool) -> Result<
     };
     if is_outdated {
         result += " today; reported with an earlier model";
+    } else if claim.stars != actual.stars {
+        _ = write!(result, " today; another version reported {}", claim.stars);
     }
     if !design.has_reasoning() {
         result += "; no reasoning";
