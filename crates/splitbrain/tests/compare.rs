@@ -177,7 +177,8 @@ fn other_random_delays_are_hardly_ever_worse() {
 fn a_file_of_version_1_opens() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/baseline-1.json");
     let text = fs::read_to_string(file).unwrap();
-    assert_eq!(Baseline::from_json(&text).unwrap().to_json(), text);
+    let migrated = text.replace("\"swim\"", "\"swim-broadcast\"");
+    assert_eq!(Baseline::from_json(&text).unwrap().to_json(), migrated);
 }
 
 #[test]

@@ -55,7 +55,8 @@ fn a_missed_limit_fails_with_its_moment() {
 #[test]
 fn a_queue_that_outlasts_the_run_is_no_lack_of_progress() {
     let result = Test::<Echo>::new().deployment(shop(2_000)).seeds(0..1).run();
-    result.assert_valid();
+    assert!(result.verdict().findings.is_empty(), "{result}");
+    assert!(result.to_string().contains("too few to check"), "{result}");
     assert!(result.tally().latency.count() < result.tally().users / 5);
 }
 
