@@ -84,6 +84,7 @@ fn old_node() -> Files {
 /// A lab whose node has the old names, and this code at the end of `raft.rs`.
 fn old_lab(name: &str, own_code: &str) -> (Lab, Files) {
     let lab = Lab::new(name);
+    lab.says("adopt storage", 0, "with our version");
     lab.says("adopt one-group", 0, "Replaced the module node");
 
     let mut files = old_node();
