@@ -20,6 +20,8 @@ it('merges records without losing what the reader has earned', () => {
     ['sections/raft.html', 'a b', 'b c', 'a b c'],
     ['stars/coin/work', '2', '1', '2'],
     ['stars/coin/work', 'damaged', '1', '1'],
+    ['task/chat/lamport/2', '', 'done', 'done'],
+    ['task/chat/lamport/2', 'done', 'damaged', 'done'],
     ['cases', '1+a', '2-b.1+a', '1+a.2-b'],
     ['round/016J-1ENE', round(0, false), round(1, true, true), round(1, true, true)],
     ['round/016J-1ENE', round(1, false), round(1, true), round(1, false)],

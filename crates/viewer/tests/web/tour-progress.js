@@ -21,6 +21,12 @@ const ROUND = `what-broke.html#round=${encode(1234, 46)}`;
 const COIN = find('.widget.coin');
 const RAFT = figure('raft-game');
 const ELECTION = figure('raft-election');
+const CHAT = find('.chat[aria-label*=Lamport]');
+const LAST_SEAT = `[...document.querySelectorAll('.recorded')]
+  .find(it => it.textContent.includes('Sell the last seat twice'))`;
+const FORGOTTEN_KEY = figure('forgotten-key');
+const ONE_RULE = figure('raft-rule-4');
+const LIAR = find('.widget.liar');
 const PREDICTION = 'S1, the first in the list';
 
 const model = loadModel();
@@ -32,6 +38,85 @@ after(() => rmSync(directory, { recursive: true, maxRetries: 5 }));
 const station = name => find(`.map [data-page="${name}"]`);
 const open = (page, name) => page.open(new URL(name, TOUR).href);
 const exported = page => downloaded(page, 'Export progress', directory, 'splitbrain-progress.json');
+
+/** An expression for whether an element visibly contains this text. */
+const contains = (element, text) => `${element}?.innerText.includes(${JSON.stringify(text)})`;
+const showsIn = (page, element, text) => page.until(contains(element, text));
+
+/** Opens a lesson, and scrolls to a figure until it is live. */
+async function openAt(page, lesson, name, element) {
+  await open(page, lesson);
+  await scrollToFigure(page, name, element);
+}
+
+async function pressAll(page, element, names) {
+  for (const name of names) {
+    await press(page, element, name);
+    await page.until(`${element}.ariaBusy !== 'true' && !${element}.player?.isPlaying`);
+  }
+}
+
+/** One task of each kind of figure, with what it shows before, on success, and on a later visit. */
+const TASKS = {
+  simulated: {
+    figure: FORGOTTEN_KEY,
+    open: page => openAt(page, 'retries.html', 'forgotten-key', FORGOTTEN_KEY),
+    async solve(page) {
+      await page.run(`void (${FORGOTTEN_KEY}.player.speed = 20)`);
+      await pressAll(page, FORGOTTEN_KEY, ['Try it', 'Bug: ', 'Play']);
+    },
+    before: 'Your turn.',
+    result: 'The bank still has the key',
+    later: '✓ Done. Turn the bug off',
+  },
+  oneRule: {
+    figure: ONE_RULE,
+    open: page => openAt(page, 'raft.html', 'raft-rule-4', ONE_RULE),
+    async solve(page) {
+      await page.run(`void (${ONE_RULE}.player.speed = 20)`);
+      await pressAll(page, ONE_RULE, await page.run(`${ONE_RULE}.player.film.lesson.tasks[0].clicks`));
+    },
+    before: 'Your turn:',
+    result: 'You broke it.',
+    later: '✓ Done:',
+  },
+  recorded: {
+    figure: LAST_SEAT,
+    open: page => openAt(page, 'sql-races.html', 'recorded-sql-last-seat', LAST_SEAT),
+    solve: page => pressAll(page, LAST_SEAT,
+      ['Run Alice', 'Run Bob', 'Run Alice', 'Run Bob', 'Run Alice', 'Run Bob']),
+    before: 'Your turn.',
+    result: 'You broke it.',
+    later: '✓ Done.',
+  },
+  chat: {
+    figure: CHAT,
+    open: page => openAt(page, 'time.html', 'chat/lamport', CHAT),
+    async solve(page) {
+      await page.until(`${CHAT}.querySelector('.bubble') && !${CHAT}.getAnimations({ subtree: true })
+        .some(it => it.effect.getTiming().iterations === 1 && it.playState === 'running')`);
+      await press(page, CHAT, 'Deliver Lunch? to Lima');
+    },
+    before: 'Task 1 of 2.',
+    result: 'the question keeps the stamp',
+    later: '✓ Task 1 of 2, done before.',
+  },
+  widget: {
+    figure: LIAR,
+    open: page => openAt(page, 'byzantine.html', 'widgets/liar', LIAR),
+    solve: page => pressAll(page, LIAR, ['Tell S3: Bob', 'Send']),
+    before: 'Your goal',
+    result: 'You sold the ticket twice',
+    later: '✓ Done',
+  },
+};
+
+/** Opens the task's lesson afresh, and expects the task to be done, but no result. */
+async function checkDone(page, task) {
+  await task.open(page);
+  await showsIn(page, task.figure, task.later);
+  assert.equal(await page.run(contains(task.figure, task.result)), false, task.result);
+}
 
 const BROWSERS = {
   async chromium(profile) {
@@ -72,6 +157,33 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
       await importFile(page, 'progress.json', file);
       await shows(page, "1 of the path's 8 steps");
       await checkOneOfEach(page, design);
+    });
+  });
+
+  it('keeps completed tasks, without their results, and offers them again', async () => {
+    const file = await session(newProfile(), async page => {
+      for (const task of Object.values(TASKS)) {
+        await task.open(page);
+        await showsIn(page, task.figure, task.before);
+        await task.solve(page);
+        await showsIn(page, task.figure, task.result);
+        await checkDone(page, task);
+      }
+
+      await open(page, 'index.html');
+      return exported(page);
+    });
+
+    await session(newProfile(), async page => {
+      await open(page, 'index.html');
+      await importFile(page, 'progress.json', file);
+      await shows(page, 'tasks');
+
+      for (const task of Object.values(TASKS)) {
+        await checkDone(page, task);
+        await task.solve(page);
+        await showsIn(page, task.figure, task.result);
+      }
     });
   });
 

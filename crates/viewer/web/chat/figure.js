@@ -1,6 +1,7 @@
 /** The interactive chat figure: the current task, the picture and its few controls. */
 import { get } from '../api.js';
 import { fill, h } from '../dom.js';
+import { DoneTasks } from '../stage/done-tasks.js';
 import { drawing } from '../stage/drawing.js';
 import { outcome, prediction } from '../stage/questions.js';
 import { introduce } from './introduction.js';
@@ -21,13 +22,15 @@ class Progress {
   /** @type {(() => void)[]} */
   listeners = [];
   taskIndex = 0;
+  /** Whether the reader has completed the task in this attempt. */
   isDone = false;
   /** A half-played introduction can meet a goal, but must not complete the task. */
   isIntroducing = false;
 
-  /** @param {ChatScript} script */
-  constructor(script) {
+  /** @param {string} name @param {ChatScript} script */
+  constructor(name, script) {
     this.script = script;
+    this.done = new DoneTasks(name, script.tasks.length);
     this.order = script.orders[0];
     this.chat = play(this.task.start);
   }
@@ -54,6 +57,7 @@ class Progress {
   update() {
     const names = [this.order, ...observe(this.chat, this.order).map(it => it.name)];
     if (!this.isIntroducing) this.isDone ||= this.task.goals.every(goal => names.includes(goal));
+    if (this.isDone) this.done.add(this.taskIndex);
     for (const listener of this.listeners) listener();
   }
 }
@@ -61,13 +65,14 @@ class Progress {
 /**
  * Builds the figure from the script embedded in its static image. With `autoplay`, the reader
  * watches the first task being set up.
+ * @param {string} name
  * @param {string} address
  * @param {{ autoplay?: boolean }} [options]
  */
-export async function chatFigure(address, { autoplay = false } = {}) {
+export async function chatFigure(name, address, { autoplay = false } = {}) {
   const image = await (await get(address)).text(),
     script = readScript(/<!\[CDATA\[(.*)\]\]>/s.exec(image)?.[1] ?? ''),
-    progress = new Progress(script),
+    progress = new Progress(name, script),
     parts = [instructions, picture, postButtons, status, sortButtons, taskButtons],
     frame = h('div', { className: 'frame' }, parts.map(part => part(progress))),
     answer = h('p', { className: 'answer', role: 'status' }),
@@ -101,7 +106,8 @@ function instructions(progress) {
   progress.listeners.push(() => {
     const { isDone, task, taskIndex, script } = progress,
       count = script.tasks.length > 1 ? ` ${taskIndex + 1} of ${script.tasks.length}` : '',
-      [label, text] = isDone ? ['Done. ', task.then] : [`Task${count}. `, task.text];
+      title = progress.done.has(taskIndex) ? `✓ Task${count}, done before. ` : `Task${count}. `,
+      [label, text] = isDone ? ['✓ Done. ', task.then] : [title, task.text];
     element.classList.toggle('done', isDone);
     if (element.textContent !== label + text) fill(element, h('b', null, label), text);
   });

@@ -12,6 +12,7 @@ const SUBJECTS = [
   ['lesson/', 'lessons'],
   ['sections/', 'lessons'],
   ['prediction/', 'predictions'],
+  ['task/', 'tasks'],
   ['case', 'answers'],
   ['round/', 'rounds'],
   ['stars/', 'stars'],

@@ -1,4 +1,5 @@
 /** What the store holds: each kind of record, its valid values, and how two values are merged. */
+import { DONE } from '../stage/done-tasks.js';
 import { store } from '../stage/storage.js';
 
 /**
@@ -34,6 +35,7 @@ const KINDS = [
   },
   { key: /^sections\/[a-z-]+\.html$/, merge: union(' ') },
   { key: /^prediction\/./ },
+  { key: /^task\/.+\/\d+$/, isValid: state => state === DONE },
   { key: /^language$/ },
   { key: /^stars\/./, isValid: count => /^[1-3]$/.test(count), merge: highest(leadingNumber) },
   {

@@ -7,6 +7,7 @@
 import { fill, h, set } from '../dom.js';
 import { Coach } from './coach.js';
 import { onlyWhen, optionalButton, toggle } from './controls.js';
+import { DoneTasks, turnLabel } from './done-tasks.js';
 import { complaint } from './film.js';
 import { Gestures } from './gestures.js';
 import { screen } from './screen.js';
@@ -37,6 +38,8 @@ class Challenge {
     this.isGame = this.rules.length > 1;
     this.help = this.isGame ? NO_HELP : STEPS;
     this.stars = new Stars(this.player.piece.id, this.rules);
+    /** A game has stars instead. */
+    this.done = new DoneTasks(this.player.piece.id);
     /** The moves and the missing rules of the link that opened the game. */
     this.shared = { moves: this.player.play.moves.join(), off: this.off };
   }
@@ -141,10 +144,8 @@ class Challenge {
       this.win = { moves: player.play.moves.join(), off };
       const harm = `${complaint(film, finding).replace(/\.$/, '')}.`;
       if (player.isSecret) return ['bad', `${harm} ${this.#askForRule()}`];
-      // The moves of a shared link have no labels, and they earn no stars.
-      if (isGame && this.par && !made.includes('')) {
-        this.stars.earn(off[0], this.score <= this.par && this.help !== STEPS ? 2 : 1);
-      }
+      // The moves of a shared link have no labels, and they earn nothing.
+      if (!made.includes('')) this.#reward();
       const opening = this.guesses.length ? `Yes, it was rule ${off[0] + 1}.` : harm;
       return ['bad', [opening, this.#explanation(), this.#whatNext()].filter(Boolean).join(' ')];
     }
@@ -162,6 +163,12 @@ class Challenge {
     if (task) return ['', this.help === CLUE ? task.text : HOW_TO_PLAY];
     if (isGame && !made.length) return ['', WELCOME];
     return ['', 'Every rule is on. You can stall this cluster, but can you make it lose data?'];
+  }
+
+  #reward() {
+    const { par, score, help, off } = this;
+    if (!this.isGame) this.done.add();
+    else if (par) this.stars.earn(off[0], score <= par && help !== STEPS ? 2 : 1);
   }
 
   #askForRule() {
@@ -214,11 +221,9 @@ export function challenge(player) {
   return h(
     'div',
     { className: 'frame challenge' },
-    h(
-      'p',
-      { className: 'title' },
-      state.isGame ? [player.piece.title, scoreboard(state)] : `Your turn: ${player.piece.title}`,
-    ),
+    state.isGame
+      ? h('p', { className: 'title' }, player.piece.title, scoreboard(state))
+      : h('p', { className: 'title' }, turnLabel(state.done, player, ':'), ' ', player.piece.title),
     state.isGame && h('p', { className: 'goal' }, player.narration[0]?.text),
     // A game starts with a switch, and an exercise ends with one.
     state.isGame ? [rules, text, picture] : [text, picture, rules],

@@ -60,17 +60,22 @@ export function lessonFrame(player) {
 /** @type {(tasks: Tasks, begin: () => void) => HTMLElement} */
 function invitation(tasks, begin) {
   const { player, current } = tasks;
-  /** @type {(lead: string, text: string) => HTMLElement} */
+  const summary = h('span');
+  player.listeners.push(() => set(summary, 'textContent', `${tasks.done.summary}. `));
+
+  /** @type {(lead: string | HTMLElement, text: string) => HTMLElement} */
   const line = (lead, text) => h('p', null, h('b', null, lead), marked(text));
   // The text of a task often gives away the answer to the prediction.
-  const isVeiled = () => !tasks.isDone && awaitsGuess(player);
+  const isVeiled = () => !tasks.wasDone && awaitsGuess(player);
+  const isOpen = () => !tasks.wasDone && !isVeiled();
+
   const it = h(
     'div',
     { className: 'invitation' },
     onlyWhen(player, line('Your turn. ', TASK_AHEAD), isVeiled),
-    onlyWhen(player, line('Your turn. ', current.text), () => !tasks.isDone && !isVeiled()),
+    onlyWhen(player, line('Your turn. ', current.text), isOpen),
     onlyWhen(player, line('✓ Done. ', current.then), () => tasks.showsResult),
-    onlyWhen(player, line('✓ Done. ', current.text), () => tasks.isDone && !tasks.showsResult),
+    onlyWhen(player, line(summary, current.text), () => tasks.wasDone && !tasks.showsResult),
     h('button', { type: 'button', onclick: begin }, 'Try it'),
   );
   return onlyWhen(player, it, () => !tasks.isActive);
@@ -119,7 +124,7 @@ function taskButtons(tasks, next) {
     player.changed();
   };
   const label = () =>
-    tasks.index + 1 === tasks.all.length ? 'Close' : tasks.isDone ? 'Next task' : 'Skip';
+    tasks.index + 1 === tasks.all.length ? 'Close' : tasks.wasDone ? 'Next task' : 'Skip';
   const onward = optionalButton(player, label, next, () => tasks.isActive);
   onward.className = 'onward';
   return [

@@ -363,6 +363,8 @@ export class Player {
   }
 
   async reset() {
+    // A mark that outlived the change could meet the goal of the next task.
+    this.marks.clear();
     await this.change(
       () => ({
         moves: [],
@@ -373,7 +375,6 @@ export class Player {
       this.piece.plant,
     );
     this.view = '';
-    this.marks.clear();
     this.seek(0);
   }
 

@@ -3,6 +3,7 @@
  * challenge. Every branch is already in the recording, so no engine is needed.
  */
 import { fill, h, set } from '../dom.js';
+import { DoneTasks, turnLabel } from './done-tasks.js';
 import { drawing } from './drawing.js';
 import { readPrediction } from './lesson.js';
 import { marked, outcome, prediction } from './questions.js';
@@ -39,6 +40,13 @@ export class Playback {
     return !this.frame.moves.length;
   }
 
+  /** Whether the reader has won, or has played to the end of a challenge that nobody can win. */
+  get isSolved() {
+    const { recording, frame } = this;
+    if (frame.ending === 'win') return true;
+    return this.isAtEnd && !recording.frames.some(({ ending }) => ending === 'win');
+  }
+
   get stepsSeen() {
     return this.path.length;
   }
@@ -62,16 +70,16 @@ export class Playback {
 
 /**
  * The player for the SVG at this address.
- * @type {(address: string, options: { autoplay: boolean }) => Promise<HTMLElement>}
+ * @type {(name: string, address: string, options: { autoplay: boolean }) => Promise<HTMLElement>}
  */
-export async function recorded(address, { autoplay }) {
+export async function recorded(name, address, { autoplay }) {
   const recording = carried(await (await fetch(address)).text()),
     playback = new Playback(recording),
     { task, title } = recording;
   const frame = h(
     'div',
     { className: 'frame' },
-    task ? challenge(playback) : h('p', { className: 'title' }, title),
+    task ? challenge(playback, new DoneTasks(name)) : h('p', { className: 'title' }, title),
     narration(playback),
     h('div', { className: 'scene' }, picture(playback), callLog(playback)),
     task ? challengeControls(playback) : walkthroughControls(playback),
@@ -88,15 +96,23 @@ export async function recorded(address, { autoplay }) {
   return element;
 }
 
-/** The task, and a menu of the code's versions. @type {(playback: Playback) => HTMLElement} */
-function challenge(playback) {
+/**
+ * The task, and a menu of the code's versions.
+ * @type {(playback: Playback, done: DoneTasks) => HTMLElement}
+ */
+function challenge(playback, done) {
   const { task, starts } = playback.recording,
     menu = h('select', null, starts.map(it => h('option', null, it.label)));
   menu.onchange = () => playback.show([starts[menu.selectedIndex]]);
+
+  playback.listeners.push(() => {
+    if (playback.isSolved) done.add();
+  });
+
   return h(
     'div',
     { className: 'challenge' },
-    h('p', null, h('b', null, 'Your turn. '), marked(task)),
+    h('p', null, turnLabel(done, playback, '.'), ' ', marked(task)),
     starts.length > 1 && h('label', null, 'Version ', menu),
   );
 }

@@ -1,6 +1,7 @@
 /** A figure's tasks. The reader works on one at a time, with only the controls that it needs. */
 import { fill, h } from '../dom.js';
 import { Coach } from './coach.js';
+import { DoneTasks } from './done-tasks.js';
 import { nameOf } from './film.js';
 import { isDone } from './goals.js';
 import { tools } from './moves.js';
@@ -12,6 +13,7 @@ export class Tasks {
   /** The index of the task in progress, or of the one that is offered next. */
   index = 0;
   isActive = false;
+  /** Whether the reader has completed the task in this attempt. */
   isDone = false;
   hasHint = false;
   /** The solution of the task in progress. @type {Action[]} */
@@ -24,12 +26,18 @@ export class Tasks {
     this.gestures = gestures;
     this.player = gestures.player;
     this.all = this.player.film.lesson.tasks;
+    this.done = new DoneTasks(this.player.piece.id, this.all.length);
     this.frame = frame;
     this.coach = new Coach(gestures, () => frame()?.places ?? []);
   }
 
   get current() {
     return this.all[this.index];
+  }
+
+  /** Whether the reader has ever completed the task, also on an earlier visit. */
+  get wasDone() {
+    return this.done.has(this.index);
   }
 
   get isGuided() {
@@ -97,6 +105,7 @@ export class Tasks {
     if (!isDone(player, this.current, texts)) return;
 
     this.isDone = true;
+    this.done.add(this.index);
     this.#solved = this.#situation;
     player.changed();
   }
@@ -107,9 +116,9 @@ export function taskText(tasks) {
   const box = h('div', { className: 'task', role: 'status' });
   let shown = '';
   tasks.player.listeners.push(() => {
-    const { isActive, isDone, showsResult, isGuided, hasHint, current, index } = tasks;
+    const { isActive, isDone, wasDone, showsResult, isGuided, hasHint, current, index } = tasks;
     const advice = tasks.coach.advise(isGuided && !isDone ? current : undefined);
-    const state = [isActive, isDone, showsResult, hasHint, index, advice].join();
+    const state = [isActive, isDone, wasDone, showsResult, hasHint, index, advice].join();
     if (state === shown) return;
     shown = state;
     box.hidden = !isActive;
@@ -120,9 +129,10 @@ export function taskText(tasks) {
       const text = showsResult ? current.then : current.text;
       return fill(box, h('p', null, h('b', null, '✓ Done. '), marked(text)));
     }
+    const lead = wasDone && h('b', null, '✓ Done before. ');
     fill(
       box,
-      h('p', null, advice ? counted(advice) : marked(current.text)),
+      h('p', null, lead, advice ? counted(advice) : marked(current.text)),
       hasHint && h('ol', null, tasks.actions.map(it => h('li', null, describe(tasks.player, it)))),
     );
   });

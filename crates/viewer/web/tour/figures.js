@@ -50,8 +50,8 @@ function create(name, placeholder, options) {
   // A recording or a chat is stored inside its picture.
   const picture = placeholder.querySelector('img')?.src ?? '';
   if (name.startsWith('widgets/')) return mountWidget(name.slice('widgets/'.length), options);
-  if (name.startsWith('chat/')) return chatFigure(picture, options);
-  if (name.startsWith('recorded-')) return recorded(picture, options);
+  if (name.startsWith('chat/')) return chatFigure(name, picture, options);
+  if (name.startsWith('recorded-')) return recorded(name, picture, options);
   return simulated(name, options);
 }
 

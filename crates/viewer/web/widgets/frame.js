@@ -3,15 +3,19 @@ import { fill, h } from '../dom.js';
 
 /** @import { Child } from '../dom.js' */
 
-/** @type {(name: string, title: string, ...children: Child[]) => HTMLElement} */
-export function card(name, title, ...children) {
+/**
+ * @param {string} name
+ * @param {string} title
+ * @param {{ element: HTMLElement, mark?: HTMLElement }} goal A `Goal` or a `Checklist`.
+ * @param {Child[]} children
+ * @returns {HTMLElement}
+ */
+export function card(name, title, goal, ...children) {
   return h('section', { className: `widget ${name}`, 'aria-label': title },
-    h('p', { className: 'title' }, title),
+    h('p', { className: 'title' }, title, goal.mark),
+    goal.element,
     children);
 }
-
-/** @type {(...children: Child[]) => HTMLElement} */
-export const goal = (...children) => h('p', { className: 'goal' }, children);
 
 /** @type {(...children: Child[]) => HTMLElement} */
 export const row = (...children) => h('div', { className: 'row' }, children);

@@ -1,6 +1,7 @@
 /** A figure in which the reader splits a fleet into cells, and sees how far accidents spread. */
 import { fill, h } from '../../dom.js';
-import { Status, card, goal, row, toggle } from '../frame.js';
+import { Status, card, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { Scene, picker } from '../scene.js';
 import { HEIGHT, drawAccident } from './drawing.js';
 import { POISONOUS_TENANT, breakRouter, build, sendPoison, shipBadMigration } from './model.js';
@@ -30,6 +31,8 @@ export function mount() {
   /** @type {Setup} */
   const setup = { cellCount: 1, inWaves: false, accident: 'none' };
   const scene = new Scene(HEIGHT);
+  const goal = new Goal('cells',
+    `Your goal: limit an accident to ${TARGET} tenants. Can you do it for all three?`);
   const status = new Status();
   const cost = h('p', { className: 'muted' });
 
@@ -39,14 +42,18 @@ export function mount() {
     const states = ACCIDENTS[accident](build(cellCount), inWaves);
     const steps = states.length - 1;
     fill(cost, describeCost(states[0], inWaves));
-    status.show(...narrate(accident, states[steps]));
+
+    const [text, tone] = narrate(accident, states[steps]);
+    status.show(text, tone);
+    if (tone === 'good') goal.meet();
+
     scene.show('Tenants, the router that they share, and the servers and database of each cell',
       (width, progress) => drawAccident(states, width, progress), 800 * Math.sqrt(steps));
   }
 
   update({});
   return card('cells', 'Contain the damage',
-    goal(`Your goal: limit an accident to ${TARGET} tenants. Can you do it for all three?`),
+    goal,
     row(
       picker('Number of cells', SIZES, setup.cellCount, cellCount => update({ cellCount })),
       toggle('Deploy in waves', setup.inWaves, inWaves => update({ inWaves }))),

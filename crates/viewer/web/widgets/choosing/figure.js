@@ -1,6 +1,7 @@
 /** Lets the reader put four databases through the same situations. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, redraw, svg } from '../frame.js';
+import { Status, button, card, redraw, svg } from '../frame.js';
+import { Goal } from '../goal.js';
 import { Playhead } from '../playhead.js';
 import { HEIGHT, drawRun } from './drawing.js';
 import { SITUATIONS, isWrong, simulate } from './model.js';
@@ -16,7 +17,7 @@ export function mount({ autoplay }) {
   const figure = new Figure();
   figure.run(autoplay);
   return card('choosing', 'One ticket, four databases',
-    goal('Find a setting that never gives a wrong response. What does it cost Bob?'),
+    figure.goal,
     h('div', { className: 'setup' }, figure.databases, figure.settings),
     figure.situations,
     figure.picture,
@@ -37,6 +38,8 @@ class Figure {
   settings = h('select', { 'aria-label': 'Setting', onchange: () => this.run() });
   situations = h('div', { className: 'situations', role: 'group', 'aria-label': 'Situation' });
   picture = svg('svg', { height: HEIGHT, role: 'img' });
+  goal = new Goal('choosing',
+    'Find a setting that never gives a wrong response. What does it cost Bob?');
   status = new Status();
   #playhead = new Playhead(progress => this.#draw(progress));
   #database = 'PostgreSQL';
@@ -89,6 +92,7 @@ class Figure {
     if (progress < 1) return;
     const { headline, explanation } = describeRun(run);
     const isAlwaysRight = !this.#runs.some(({ verdict }) => isWrong(verdict));
+    if (isAlwaysRight) this.goal.meet();
     this.status.show([
       `${SITUATIONS[this.#situation].intro} `,
       h('b', null, headline),

@@ -1,6 +1,7 @@
 /** Steal a coin: the game's switches, messages and stars. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
+import { Status, button, card, redraw, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { introduce } from '../intro.js';
 import { drawChains } from './chains.js';
 import { DEFENCES, RACE, findRemedy } from './defences.js';
@@ -49,6 +50,7 @@ function* showHistory(figure, scenes) {
 }
 
 class Figure {
+  goal = new Goal('coin', 'Your goal: take a coin that isn’t yours, or get a bike for free.');
   status = new Status();
   switches = h('div', { className: 'switches' });
   wallets = h('div', null);
@@ -57,7 +59,7 @@ class Figure {
   ending = h('div', { className: 'ending' });
   controls = row();
   element = card('coin', 'Steal a coin',
-    goal('Your goal: take a coin that isn’t yours, or get a bike for free.'),
+    this.goal,
     this.switches, this.status.element, this.wallets, this.nodes, this.chains, this.ending,
     this.controls);
   queue = Promise.resolve();
@@ -164,6 +166,7 @@ class Figure {
   async showWin() {
     if (this.isComplete) {
       saveWin(this.game.settings.share);
+      this.goal.meet();
       this.status.show([h('b', null, 'Stolen! '), describeFinalWin(this.game)], 'bad');
       return;
     }

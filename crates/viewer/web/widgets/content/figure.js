@@ -1,7 +1,8 @@
 /** The content addressing figure: name a file, publish it, forge it and lose it. */
 import { fill, h } from '../../dom.js';
 import { toHex } from '../bytes.js';
-import { button, card, goal, redraw, row, Status, toggle } from '../frame.js';
+import { button, card, redraw, row, Status, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { introduce } from '../intro.js';
 import { HEADER } from './cid.js';
 import { replay } from './model.js';
@@ -46,9 +47,10 @@ class Figure {
   address = h('div', { className: 'address' });
   people = h('div', { className: 'people' });
   tree = h('div');
+  goal = new Goal('content', 'Your goal: make Carol accept a forgery, or lose the file.');
   status = new Status();
   element = card('content', 'Share a file without a server',
-    goal('Your goal: make Carol accept a forgery, or lose the file.'),
+    this.goal,
     h('label', null, 'Alice’s file', this.field),
     this.address,
     row(
@@ -80,7 +82,16 @@ class Figure {
     fill(this.tree, drawTree(network));
     redraw(this.people, drawPeople(network, move => this.update([...this.moves, move])));
     this.status.show(...narrate(network));
+    if (isForgedOrLost(network)) this.goal.meet();
   }
+}
+
+/** @param {Network} network */
+function isForgedOrLost({ file, received, published, lastMove, attempts }) {
+  const isForged = received !== undefined && received !== file.text;
+  const isFetch = lastMove === 'bob-fetches' || lastMove === 'carol-fetches';
+  const isLost = published && isFetch && attempts.length === 0;
+  return isForged || isLost;
 }
 
 /** @param {Network['file']} file */

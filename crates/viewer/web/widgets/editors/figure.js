@@ -1,6 +1,7 @@
 /** The local-first figure: two offline editors, and three ways to merge what was typed in them. */
 import { fill, h } from '../../dom.js';
-import { button, card, goal, redraw, row, Status } from '../frame.js';
+import { button, card, redraw, row, Status } from '../frame.js';
+import { Goal } from '../goal.js';
 import { introduce } from '../intro.js';
 import { drawDevice } from './device.js';
 import { diff } from './edit.js';
@@ -51,12 +52,14 @@ class Figure {
     h('textarea', { rows: 2, maxLength: 120, oninput: () => this.onInput(device) }));
   internals = NAMES.map(() => h('div', { className: 'internals' }));
   strategies = h('div', { className: 'row', role: 'group', 'aria-label': 'How to merge' });
+  goal = new Goal('editors',
+    'Your goal: lose someone’s edit, or make the notes disagree after a sync.');
   status = new Status();
   caveat = h('p', { className: 'muted', hidden: true },
     'Edits made after a sync were replayed at the same positions, although the text there may '
     + 'now be different. Start over for an exact comparison.');
   element = card('editors', 'One note, two offline editors',
-    goal('Your goal: lose someone’s edit, or make the notes disagree after a sync.'),
+    this.goal,
     this.strategies,
     this.status.element,
     h('div', { className: 'devices' }, NAMES.map((name, device) =>
@@ -106,5 +109,6 @@ class Figure {
     const [text, tone] = caption ? [caption] : narrate(note);
     // Screen readers would otherwise repeat the status on every keystroke.
     if (text !== this.status.element.textContent) this.status.show(text, tone);
+    if (note.outcome === 'lost' || note.outcome === 'diverged') this.goal.meet();
   }
 }

@@ -1,7 +1,8 @@
 /** A real Bitcoin header whose bytes the reader can change. */
 import { fill, h } from '../../dom.js';
 import { fromHex, toHex } from '../bytes.js';
-import { Status, button, card, goal, redraw, row } from '../frame.js';
+import { Status, button, card, redraw, row } from '../frame.js';
+import { Goal } from '../goal.js';
 import { EXAMPLE, FIELDS, checkWork, expectedHashes, tryNonces } from './model.js';
 
 /** @import { Bytes } from '../bytes.js' */
@@ -11,6 +12,9 @@ const NONCES_PER_CLICK = 500;
 
 export async function mount() {
   let [header, nextNonce, queue] = [ORIGINAL, 0, Promise.resolve()];
+  // Nobody can meet this goal, which is the point.
+  const goal = new Goal('header',
+    'Click any byte to flip one bit, and watch the hash. Can you mine the block again?');
   const status = new Status(),
     bytes = h('div', { className: 'bytes', role: 'toolbar', 'aria-label': 'Header bytes' }),
     [fields, result] = [h('dl', null), h('dl', { className: 'result' })];
@@ -46,7 +50,7 @@ export async function mount() {
 
   await update(() => ORIGINAL);
   return card('header', 'Bitcoin block 125,552',
-    goal('Click any byte to flip one bit, and watch the hash. Can you mine the block again?'),
+    goal,
     bytes, result, status.element,
     row(
       button(`Try ${NONCES_PER_CLICK} nonces`, mine),

@@ -17,16 +17,14 @@ const SERVER_B = 1;
 export const mount = () => new Figure().element;
 
 class Figure {
-  /** @type {Set<string>} */
-  met = new Set();
   shop = new Shop({ scheme: 'serial', isHashed: false, checksClock: false });
-  checklist = new Checklist(GOALS);
+  checklist = new Checklist('ids', GOALS);
   status = new Status();
   schemes = h('div', { className: 'row schemes', role: 'group', 'aria-label': 'Kind of ID' });
   actions = h('div', { className: 'row actions' });
   board = h('div');
   element = card('ids', 'Break order IDs in three ways',
-    this.checklist.element, this.schemes, this.board, this.actions, this.status.element);
+    this.checklist, this.schemes, this.board, this.actions, this.status.element);
 
   constructor() {
     this.start({});
@@ -59,7 +57,7 @@ class Figure {
 
   takeOrders() {
     const batch = this.shop.takeOrders();
-    for (const goal of goalsMet(this.shop, batch)) this.met.add(goal);
+    for (const goal of goalsMet(this.shop, batch)) this.checklist.meet(goal);
     this.show(explain(this.shop, batch), batch.orders);
   }
 
@@ -73,7 +71,7 @@ class Figure {
     const picture = drawing(this.shop);
     fill(this.board, picture);
     if (!matchMedia('(prefers-reduced-motion: reduce)').matches) animate(picture, orders);
-    this.checklist.show(this.met);
+    this.checklist.show();
     this.status.show([h('b', null, headline), ' ', detail], tone);
   }
 }

@@ -25,16 +25,14 @@ const isAnimated = () => !matchMedia('(prefers-reduced-motion: reduce)').matches
 class Figure {
   /** @type {Set<number>} */
   slow = new Set();
-  /** @type {Set<string>} */
-  met = new Set();
   database = new Database('local', this.slow);
-  checklist = new Checklist(GOALS);
+  checklist = new Checklist('indexes', GOALS);
   status = new Status();
   modes = h('div', { className: 'row modes', role: 'group', 'aria-label': 'Kind of index' });
   actions = h('div', { className: 'row actions' });
   board = h('div');
   element = card('indexes', 'Break login by email in three ways',
-    this.checklist.element,
+    this.checklist,
     this.modes,
     this.board,
     h('div', { className: 'switches' }, SHARDS.map(shard => this.slowSwitch(shard))),
@@ -70,7 +68,7 @@ class Figure {
     const picture = drawing(database, `${action === 'logIn' ? 'Finding' : 'Adding'} ${email}…`);
     const result = database[action](email);
     const goal = problem(result);
-    if (goal) this.met.add(goal);
+    if (goal) this.checklist.meet(goal);
     fill(this.board, picture);
     this.status.show('The app is waiting for the shards…');
     for (const round of isAnimated() ? result.rounds : []) await animateRound(picture, round);
@@ -90,7 +88,7 @@ class Figure {
   show([headline, detail], result) {
     const { database } = this;
     fill(this.board, drawing(database, result ? `App waited ${result.ms} ms` : 'Your app', result));
-    this.checklist.show(this.met);
+    this.checklist.show();
     this.status.show([h('b', null, headline), ' ', detail], result && problem(result) ? 'bad' : '');
     redraw(this.actions,
       button('Log in Ann', () => this.send('logIn', REGULAR)),

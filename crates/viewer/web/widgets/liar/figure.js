@@ -1,6 +1,7 @@
 /** "Play the liar": the reader is a PBFT primary who tries to sell one ticket twice. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
+import { Status, button, card, redraw, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { PHASES, animate, drawing } from './drawing.js';
 import { CHOICES, play } from './model.js';
 import { CAPTIONS, INTRODUCTION, PROMPT, verdict } from './narration.js';
@@ -25,11 +26,13 @@ class Game {
   hasFourServers = false;
   trustsFirst = false;
   isSent = false;
+  goal = new Goal('liar',
+    'Your goal: sell the last ticket twice, or make Alice believe a false result.');
   status = new Status();
   choices = h('div', { className: 'choices' });
   board = h('div');
   element = card('liar', 'Play the liar',
-    goal('Your goal: sell the last ticket twice, or make Alice believe a false result.'),
+    this.goal,
     row(
       this.setting('Add a fourth server', 'hasFourServers'),
       this.setting('Alice trusts the first reply', 'trustsFirst'),
@@ -91,5 +94,6 @@ class Game {
       isBroken = round.outcome === 'split' || round.outcome === 'deceived';
     fill(board, drawing(round, PHASES.length));
     status.show([h('b', null, headline), ' ', detail], isBroken ? 'bad' : 'good');
+    if (isBroken) this.goal.meet();
   }
 }

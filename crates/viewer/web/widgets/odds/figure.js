@@ -1,6 +1,7 @@
 /** Shows how the odds of a theft depend on the thief's share of the work and on confirmations. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, row, svg } from '../frame.js';
+import { Status, button, card, row, svg } from '../frame.js';
+import { Goal } from '../goal.js';
 import { countedOdds, paperOdds, runRaces } from './model.js';
 
 const RACES = 1000;
@@ -13,6 +14,8 @@ const percent = odds => (odds < 1e-6 ? '<0.0001%' : `${Number((odds * 100).toPre
 
 export function mount() {
   let seed = 1;
+  const goal = new Goal('odds',
+    'Now you run the shop. Get the risk below 0.1%, then try a stronger thief.');
   const status = new Status(),
     charts = h('div', { className: 'charts' }),
     shareInput = h('input', { type: 'range', name: 'share', min: 5, max: 60, step: 5, value: 10 }),
@@ -33,13 +36,14 @@ export function mount() {
           `You wait about ${confirmations * 10} minutes at Bitcoin's usual pace.`
         : 'With half the work or more, a thief who never gives up always catches up.',
     ], isSafe ? 'good' : 'bad');
+    if (isSafe) goal.meet();
     fill(charts,
       drawBars(share, confirmations), drawRaces(runRaces(share, confirmations, RACES, seed)));
   }
 
   draw();
   return card('odds', 'How long should the shop wait?',
-    goal('Now you run the shop. Get the risk below 0.1%, then try a stronger thief.'),
+    goal,
     h('div', { className: 'sliders', oninput: draw },
       h('label', null, "Thief's share of the work: ", shareText, shareInput),
       h('label', null, 'Confirmations: ', waitText, waitInput)),

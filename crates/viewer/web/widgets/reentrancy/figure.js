@@ -1,6 +1,7 @@
 /** Steps through a reentrancy attack that was recorded from a real compiler and EVM. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
+import { Status, button, card, redraw, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { functionAt, listing, narrate } from './model.js';
 import { BROKEN, COMPILER, FIXED } from './recording.js';
 
@@ -8,6 +9,8 @@ import { BROKEN, COMPILER, FIXED } from './recording.js';
 
 export function mount() {
   const state = { program: BROKEN, callbacks: 0, position: 0 };
+  const goal = new Goal('reentrancy',
+    'Your goal: Alice has deposited 2 ETH, and your contract has deposited 1. Take all 3.');
   const status = new Status(), choices = row(), controls = row();
   const machine = h('div', { className: 'machine' });
 
@@ -17,6 +20,7 @@ export function mount() {
     const run = runs[callbacks], index = Math.min(position, run.length - 1);
     const disabled = index === run.length - 1;
     status.show(...narrate(lines, run, index));
+    if (index === run.length - 1 && run[index].vault === 0) goal.meet();
     redraw(choices, 'Call back:', runs.map((_, count) =>
       button(`${count}×`, () => show({ callbacks: count, position: 0 }),
         { 'aria-pressed': String(count === callbacks) })));
@@ -32,7 +36,7 @@ export function mount() {
   const fix = toggle('Fix: update before paying', false,
     isOn => show({ program: isOn ? FIXED : BROKEN, position: 0 }));
   return card('reentrancy', 'Empty the vault',
-    goal('Your goal: Alice has deposited 2 ETH, and your contract has deposited 1. Take all 3.'),
+    goal,
     row(choices, fix), controls, status.element, machine,
     h('p', { className: 'muted' }, `Recorded from Solidity ${COMPILER} and the EthereumJS EVM.`));
 }

@@ -1,6 +1,7 @@
 /** A figure in which the reader loses a write between two regions, and compares the remedies. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, row, toggle } from '../frame.js';
+import { Status, button, card, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { Scene, picker } from '../scene.js';
 import { HEIGHT, drawRun } from './drawing.js';
 import { simulate } from './model.js';
@@ -21,6 +22,8 @@ export function mount() {
   /** @type {Setup} */
   const setup = { policy: 'lastWriter', bobClicksAt: 60, isEastCutOff: false };
   const scene = new Scene(HEIGHT);
+  const goal = new Goal('regions',
+    'Your goal: get one seat confirmed for both Alice and Bob. Try it under each policy.');
   const status = new Status();
   const delay = h('span', { className: 'delay' });
 
@@ -30,6 +33,7 @@ export function mount() {
     const run = simulate(setup);
     fill(delay, `Bob clicks ${setup.bobClicksAt} ms later`);
     status.show(...narrate(setup, run));
+    if (run.lost.length > 0) goal.meet();
     scene.show('A timeline of who has the seat in each region, and of the messages between them',
       (width, progress) => drawRun(setup, run, width, progress), durationMs);
   }
@@ -38,7 +42,7 @@ export function mount() {
   slider.addEventListener('input', () => update({ bobClicksAt: slider.valueAsNumber }, 0));
   update({}, 0);
   return card('regions', 'One seat, two regions',
-    goal('Your goal: get one seat confirmed for both Alice and Bob. Try it under each policy.'),
+    goal,
     picker('Policy', POLICIES, setup.policy, policy => update({ policy })),
     scene.element,
     row(

@@ -1,6 +1,7 @@
 /** The reader runs a rollup, and tries to withdraw its deposits with a false state root. */
 import { h } from '../../dom.js';
-import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
+import { Status, button, card, redraw, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { DEPOSITS, LOG, TOTAL, claim, play } from './model.js';
 
 /** @import { Balances, Move, Rules } from './model.js' */
@@ -14,6 +15,8 @@ const PROOFS = [['none', 'No proofs'], ['fraud', 'Fraud proofs'], ['validity', '
 export async function mount() {
   /** @type {State} */
   let state = { proofs: 'none', isWatched: true, victims: [], moves: [] };
+  const goal = new Goal('rollup',
+    'Your goal: withdraw more than the 1 ETH that the log gives you.');
   const status = new Status(), rules = row(), layers = h('div', { className: 'layers' });
 
   /** @param {Partial<State>} change */
@@ -22,6 +25,7 @@ export async function mount() {
     const outcome = await play(claim(state.victims), state.moves, state);
     if (current !== state) return;
     status.show(...narrate(state, outcome));
+    if (outcome.withdrawn > 0 && outcome.isFalse) goal.meet();
     redraw(rules,
       PROOFS.map(([proofs, label]) => button(label, () => update({ proofs }),
         { 'aria-pressed': String(proofs === state.proofs) })),
@@ -33,7 +37,7 @@ export async function mount() {
 
   await update({});
   return card('rollup', 'Be the sequencer',
-    goal('Your goal: withdraw more than the 1 ETH that the log gives you.'),
+    goal,
     rules, status.element, layers);
 }
 

@@ -1,9 +1,10 @@
 /** A figure in which the reader changes a message's schema while orders wait in a queue. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, row, toggle } from '../frame.js';
+import { Status, button, card, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { Scene, picker } from '../scene.js';
 import { HEIGHT, drawPipeline } from './drawing.js';
-import { advance, isWrong, start } from './model.js';
+import { advance, isUpgraded, isWrong, start } from './model.js';
 import { narrate } from './narration.js';
 
 /** @import { Change, Pipeline, Side } from './model.js' */
@@ -15,6 +16,8 @@ const MOVE_MS = 500;
 export function mount() {
   let pipeline = start('add');
   const scene = new Scene(HEIGHT);
+  const goal = new Goal('schemas',
+    'Pick a change. Your goal: get both services and the queue to v2 without a wrong bill.');
   const status = new Status();
   const score = h('span', { className: 'muted' });
   /** @type {(side: Side, name: string) => HTMLElement} */
@@ -31,13 +34,14 @@ export function mount() {
     billing.ariaChecked = String(next.consumer === 2);
     fill(score, `Wrong bills: ${next.bills.filter(isWrong).length}`);
     status.show(...narrate(next, wasBilled));
+    if (isUpgraded(next) && !next.bills.some(isWrong)) goal.meet();
     scene.show('Checkout and billing with their schemas, and the bytes of the orders between them',
       (width, progress) => drawPipeline(next, width, progress), wasBilled ? MOVE_MS : 0);
   }
 
   show(pipeline);
   return card('schemas', 'Change a field while orders are queued',
-    goal('Pick a change. Your goal: get both services and the queue to v2 without a wrong bill.'),
+    goal,
     picker('Change to the schema', CHANGES, pipeline.change, change => show(start(change))),
     h('div', { className: 'upgrades' }, checkout, billing),
     scene.element,

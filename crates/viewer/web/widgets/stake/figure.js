@@ -1,18 +1,23 @@
 /** A game in which the reader stalls Ethereum's finality, and then breaks it. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
+import { Status, button, card, redraw, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { drawSide } from './drawing.js';
-import { EPOCH_SECONDS, NAMES, WEEK, play } from './model.js';
+import { EPOCH_SECONDS, NAMES, WEEK, hasConflict, play } from './model.js';
 import { narrate } from './narration.js';
 
 /** @import { Move, Network, Role } from './model.js' */
 
 /** @type {[Role, string][]} */
 const ROLES = [['first', 'Side 1'], ['second', 'Side 2'], ['both', 'Both'], ['offline', 'Offline']];
+const GOAL_PARTS = { conflict: 0, withoutSlashing: 1 };
 
 export function mount() {
   /** @type {Move[]} */
   let moves = [];
+  const goal = new Goal('stake',
+    'Your goal: split the network and finalise a different history on each side.',
+    'Then do it without getting anyone slashed.');
   const rules = { leak: true }, status = new Status(), sides = h('div', null);
   const controls = h('div', { className: 'controls' }), clock = h('span', { className: 'muted' });
   const add = (/** @type {Move} */ move) => show([...moves, move]);
@@ -22,6 +27,7 @@ export function mount() {
     moves = next;
     const network = play(moves, rules), disabled = network.irreconcilable;
     status.show(...narrate(network, moves.at(-1)));
+    checkGoal(goal, network);
     fill(clock, `Epoch ${network.epoch} · ${elapsed(network.epoch)}`);
     fill(sides, network.chains.map((_, side) => drawSide(network, side)));
     redraw(controls,
@@ -41,11 +47,19 @@ export function mount() {
     show(moves);
   });
   return card('stake', 'Break finality',
-    goal('Your goal: split the network and finalise a different history on each side. ',
-      'Then do it without getting anyone slashed.'),
+    goal,
     row(leak, clock), controls, status.element, sides,
     h('p', { className: 'muted' }, 'Arrows are votes. Boxes are checkpoints: filled if final, ',
       'outlined if justified, and otherwise dashed.'));
+}
+
+/** @param {Goal} goal @param {Network} network */
+function checkGoal(goal, network) {
+  if (!hasConflict(network)) return;
+  goal.meet(GOAL_PARTS.conflict);
+
+  const hasCheated = network.validators.some(validator => validator.votedTwice);
+  if (!hasCheated) goal.meet(GOAL_PARTS.withoutSlashing);
 }
 
 /** @param {Network} network @param {number} validator @param {(move: Move) => void} add */

@@ -1,6 +1,7 @@
 /** Lets the reader trade how soon a dashboard shows each minute against how right it is. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, row, svg, toggle } from '../frame.js';
+import { Status, button, card, row, svg, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { Playhead } from '../playhead.js';
 import { HEIGHT, drawStream } from './drawing.js';
 import { countSales, minuteOf } from './model.js';
@@ -18,7 +19,7 @@ export function mount({ autoplay }) {
   if (autoplay) figure.playhead.play(INTRO_MS);
   else figure.playhead.finish();
   return card('windows', 'Train tickets sold per minute',
-    goal(`Get every count right, and show each minute within ${MAX_WAIT} seconds of its end.`),
+    figure.goal,
     figure.picture,
     figure.controls(),
     figure.status.element);
@@ -26,6 +27,8 @@ export function mount({ autoplay }) {
 
 class Figure {
   picture = svg('svg', { height: HEIGHT, role: 'img' });
+  goal = new Goal('windows',
+    `Get every count right, and show each minute within ${MAX_WAIT} seconds of its end.`);
   status = new Status();
   playhead = new Playhead(progress => this.#draw(progress * END));
   #settings = { usesEventTime: false, delay: 0, lateness: 0 };
@@ -73,6 +76,7 @@ class Figure {
     const { headline, detail, tone } = now < END
       ? describeMoment(this.#tunnel, now)
       : describeResult(dashboard, this.#settings);
+    if (tone === 'good') this.goal.meet();
     // A screen reader would repeat the status on every frame.
     if (headline + detail === this.#announced) return;
     this.#announced = headline + detail;
