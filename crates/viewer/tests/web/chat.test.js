@@ -10,6 +10,7 @@ import { browser } from './browser.js';
 import { host } from './host.js';
 import { served } from './served.js';
 import { loadFigures } from './tour-reader.js';
+import { internalNames } from './wording.js';
 
 const SCRIPTS = new URL('../../../../guide/chats/', import.meta.url);
 const AXE = new URL('../../../../target/web/node_modules/axe-core/axe.min.js', import.meta.url);
@@ -68,6 +69,9 @@ async function solve(page, { title, tasks }, activate) {
       await use(click);
     }
     assert.equal(await instructions(), then);
+
+    const shown = await page.run(`${frame}.innerText.split('\\n')`);
+    assert.deepEqual(internalNames([text, ...shown]), []);
   }
 }
 
@@ -117,7 +121,7 @@ async function mount(root, name, options) {
   window.timer = null;
   window.setInterval = (tick, ms) => (window.timer = { tick, ms });
   window.clearInterval = () => (window.timer = null);
-  const figure = await chatFigure(`${root}guide/src/figures/chat/${name}.svg`, options);
+  const figure = await chatFigure(`chat/${name}`, `${root}guide/src/figures/chat/${name}.svg`, options);
   document.querySelector('main').replaceChildren(figure);
 }
 

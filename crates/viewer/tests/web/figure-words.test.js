@@ -133,10 +133,10 @@ test('a second core halves the utilisation', async () => {
 test("the rules reject what readers have seen, and accept the lessons' own words", () => {
   const piece = { bugs: [['partitioned-log/forgets-names']], source: { script: '' } };
   const internal = [
-    'c2', 'Alice to n1', 'T3 and T4', 'read z', 'milk:3', 'Bug: forgets-names', 'You was told',
-    'it reports "value 3 is 4"', 'if `hedge-ms` is set', 'splitbrain demo eclipse', '{1 2}',
+    'c2', 'Alice to n1', 'T3 and T4', 'read z', 'milk:3', '0:7', 'Bug: forgets-names', '{1 2}',
+    'You was told', 'it reports "value 3 is 4"', 'if `hedge-ms` is set', 'splitbrain demo eclipse',
   ];
-  const fine = ['S1', 'C1 final', 'revision r3', '[1,2,0]', 'total: 10', 'You were told'];
+  const fine = ['S1', 'C1 final', 'revision r3', '[1,2,0]', 'total: 10', '12:05', 'You were told'];
   assert.deepEqual(internalNames([...internal, ...fine], piece), internal);
 
   const check = (goal, result, verdict, isContradiction) => {

@@ -8,6 +8,7 @@ import { textWidth } from '../../web/text.js';
 import { browser } from './browser.js';
 import { loadFigures } from './tour-reader.js';
 import { served } from './served.js';
+import { internalNames } from './wording.js';
 
 const GUIDE = new URL('../../../../guide/', import.meta.url);
 const read = file => readFileSync(new URL(file, GUIDE), 'utf8');
@@ -51,6 +52,19 @@ test('in every frame, labels are complete, stay inside their card, and do not ov
   assert.deepEqual([...wrong], []);
 });
 
+test("tasks and captions use the lesson's names, and only the code that the figure sends", () => {
+  for (const { title, task, starts, frames, buttons } of RECORDINGS) {
+    const moves = [...starts, ...frames.flatMap(frame => frame.moves)];
+    const calls = moves.flatMap(move => move.rows).map(row => row.text);
+    const isSent = code => calls.some(call => call.includes(code));
+    const withoutCalls = text => text.replace(/`([^`]+)`/g, (_, code) => (isSent(code) ? '' : code));
+
+    const labels = [...starts, ...buttons].map(({ label }) => label);
+    const texts = [title, task, ...labels, ...frames.map(frame => frame.text)];
+    assert.deepEqual(internalNames(texts.map(withoutCalls)), [], title);
+  }
+});
+
 test('the Rust and JavaScript listings send the same SQL as the recordings', () => {
   const shape = sql => sql.replace(/\$\d|'[^']*'|\b\d+\b/g, '?').replace(/\s+/g, ' ');
   const statements = file =>
@@ -78,6 +92,7 @@ describe('in a browser', () => {
   const figure = nth => `document.querySelectorAll('.recorded')[${nth}]`;
   const text = (nth, css) => page.run(`${figure(nth)}.querySelector('${css}').textContent`);
   const caption = nth => text(nth, '.narration > :not(.later)');
+  const turnLabel = nth => text(nth, '.turn-label > :not(.other)');
 
   async function open(name) {
     await page.open(`${site.address}/guide/${name}`);
@@ -117,6 +132,8 @@ describe('in a browser', () => {
       for (const [width, height] of [[1280, 800], [390, 844]]) {
         await page.size(width, height);
         await open(name);
+        // Each size starts with no task done, because the new label must not move the buttons.
+        await page.run('localStorage.clear()');
         for (const [nth, recording] of recordings.entries()) {
           for (const [version, start] of recording.starts.entries()) {
             const path = shortestWin(recording, start) ?? paths(recording, start).at(-1),
@@ -129,6 +146,7 @@ describe('in a browser', () => {
               wrong.push(`${recording.title} at ${width}: ${JSON.stringify(seen)}`);
             }
           }
+          if (recording.task) assert.equal(await turnLabel(nth), '✓ Done.', recording.title);
         }
         assert.ok(await page.run('document.documentElement.scrollWidth <= innerWidth'));
       }

@@ -19,11 +19,15 @@ const INTERNAL = [
   /\byou (was|is|has|sees)\b/i,
 ];
 
+/** It looks like `milk:3`, but the lessons' clocks show it. */
+const TIME_OF_DAY = /\b[0-2]\d:[0-5]\d\b/g;
+
 /** The texts that contain an internal name, or the ID of one of the piece's planted bugs. */
-export function internalNames(texts, { bugs }) {
+export function internalNames(texts, { bugs } = { bugs: [] }) {
   const bugIds = bugs.map(([name]) => name.split('/').at(-1)).filter(id => id.includes('-'));
   const isInternal = text =>
-    INTERNAL.some(name => name.test(text)) || bugIds.some(id => text.includes(id));
+    INTERNAL.some(name => name.test(text.replace(TIME_OF_DAY, ''))) ||
+    bugIds.some(id => text.includes(id));
   return [...new Set(texts.filter(isInternal))];
 }
 

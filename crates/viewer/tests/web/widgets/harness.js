@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { browser } from '../browser.js';
 import { host } from '../host.js';
 import { find, press } from '../tour-reader.js';
+import { internalNames } from '../wording.js';
 
 /** Where `cargo xtask web` installs the packages in package.json. */
 export const PACKAGES = new URL('../../../../../target/web/node_modules/', import.meta.url);
@@ -15,6 +16,17 @@ export const TOUCH = { name: 'by touch', size: [390, 844], isTouch: true, theme:
 
 /** An expression for an element inside the widget. */
 export const part = (selector = '') => find(`.widget ${selector}`);
+
+/** Runs in the page. Collects everything that the widget says about its goal and its results. */
+function recordTexts() {
+  window.widgetTexts = new Set();
+  const record = () => {
+    for (const element of document.querySelectorAll('.goal, .checklist, .status, .ending')) {
+      window.widgetTexts.add(element.textContent);
+    }
+  };
+  new MutationObserver(record).observe(document.body, { childList: true, subtree: true });
+}
 
 export class Widget {
   async start({ size, isTouch, theme }) {
@@ -38,6 +50,7 @@ export class Widget {
   async load(name, options = { autoplay: false }) {
     const { page, server: { address } } = this;
     await page.open(`${address}tests/web/widgets/page.html`, 'document.readyState === "complete"');
+    await page.run(`(${recordTexts})()`);
     await page.run(`(async () => {
       for (const path of ['widgets.css', '${name}/style.css']) {
         const sheet = new CSSStyleSheet();
@@ -86,6 +99,13 @@ export class Widget {
     return this.page.until(`${part(selector)}?.textContent.includes(${JSON.stringify(text)})`);
   }
 
+  /** Rejects an internal name in anything that the widget has said since it was loaded. */
+  async checkWording() {
+    const texts = await this.page.run('[...widgetTexts]');
+    assert.ok(texts.length > 0);
+    assert.deepEqual(internalNames(texts), []);
+  }
+
   async checkAccessibility() {
     const { page } = this;
     await page.run(readFileSync(new URL('axe-core/axe.min.js', PACKAGES), 'utf8'));
@@ -101,7 +121,10 @@ export function onEachDevice(name, defineTests) {
     const widget = new Widget();
     before(() => widget.start(device));
     beforeEach(() => widget.open(name));
-    afterEach(() => assert.deepEqual(widget.page.problems.splice(0), []));
+    afterEach(async () => {
+      assert.deepEqual(widget.page.problems.splice(0), []);
+      await widget.checkWording();
+    });
     after(() => widget.close());
     defineTests(widget);
   });

@@ -1,0 +1,99 @@
+/** Meets every goal of every widget in the lessons, checks its result, and reloads. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { PAGES, figuresOf } from '../tour-assets.js';
+import { TOUCH, Widget, part } from './harness.js';
+
+const widget = new Widget();
+before(() => widget.start(TOUCH));
+after(() => widget.close());
+
+const times = (count, step) => Array(count).fill(step);
+const slide = (selector, fraction) => () => widget.click(selector, fraction);
+const type = (selector, text) => () => widget.type(selector, text);
+const pressIn = (group, name) => () => widget.press(name, `[aria-label=${group}]`);
+const choose = index => () => widget.page.run(`(menu => {
+  menu.selectedIndex = ${index};
+  menu.dispatchEvent(new Event('change'));
+})(${part('select')})`);
+
+const COIN_DEFENCES = ['Signatures', 'Spent-coin', 'Hash links', 'Work', 'Confirmations'];
+const COIN_RACE = [
+  '60%', 'Spend coin C', 'Edit payment C', 'Mine block 4', ...times(5, 'Add block'), 'Publish',
+];
+const PUBLISH = pressIn('Alice', 'Publish');
+
+/**
+ * For each of a widget's goals, the steps that meet it with the last one, and a part of its result.
+ * A step that is a string presses that button.
+ */
+const SOLUTIONS = {
+  cells: [[['Poison request', '6 cells'], '8 of 48 tenants are down']],
+  choosing: [[[choose(1), choose(2)], 'No wrong response in any situation']],
+  coin: [[[...COIN_DEFENCES, ...COIN_RACE], 'Stolen!']],
+  content: [[[PUBLISH, pressIn('Bob', 'Fetch'), 'Tamper', pressIn('Carol', 'Fetch')], 'a forgery']],
+  editors: [[[type('.by-A textarea', 'Tea'), type('.by-B textarea', 'Jam'), 'Sync'], 'is lost']],
+  // Mining the block again is out of any browser's reach.
+  header: [],
+  ids: [
+    [['Take'], 'IDs were issued twice'],
+    [['UUIDv7', 'Take'], 'one shard takes every insert'],
+    [['Snowflake', 'Take', 'Set B', 'Take'], 'the same milliseconds'],
+  ],
+  indexes: [
+    [['Slow shard 2', 'Log in Ann'], 'a shard that had nothing'],
+    [['Global, updated', 'Sign up Fay', 'Log in Fay'], 'but Fay has signed up'],
+    [['Sign up Fay'], 'Fay has 2 accounts'],
+  ],
+  liar: [[['Send', 'Tell S3: Bob', 'Send'], 'You sold the ticket twice']],
+  odds: [[['Race again', slide('[name=wait]', 0.46)], 'Safe enough']],
+  reentrancy: [[['1×', 'Finish', '3×', 'Finish', '2×', 'Finish'], 'The vault is empty']],
+  regions: [[[slide('input', 0.25)], 'overwrote Alice’s']],
+  rollup: [[['Post', 'Withdraw', 'Rob Alice', 'Post', 'Withdraw'], 'You got away with']],
+  schemas: [[['Upgrade billing', 'Next', 'Upgrade checkout', 'Next', 'Next'], 'Upgraded without']],
+  stake: [
+    [['A: Both', 'B: Side 2', 'Next', 'Next'], 'The double votes are signed'],
+    [['Start over', 'B: Side 2', 'C: Side 2', ...times(4, 'Wait')], 'Nobody broke a rule'],
+  ],
+  windows: [[['Event time', slide('[name=lateness]', 0.45)], 'Fast, and right in the end']],
+};
+
+async function take(step) {
+  await (typeof step === 'string' ? widget.press(step) : step());
+  await widget.page.until(`${part()}.ariaBusy !== 'true'`);
+}
+
+/** How many goals the widget shows as done, in its checklist or beside its title. */
+async function countDone(total) {
+  const mark = await widget.page.run(`${part('.done-mark')}?.textContent`);
+  if (mark === undefined) return widget.page.run(`${part()}.querySelectorAll('.met').length`);
+  return mark === '✓ Done' ? total : Number(/\d+/.exec(mark) ?? 0);
+}
+
+test('every widget in a lesson has its solutions here', () => {
+  const shown = PAGES.flatMap(figuresOf).filter(name => name.startsWith('widgets/'));
+  assert.deepEqual(new Set(shown), new Set(Object.keys(SOLUTIONS).map(name => `widgets/${name}`)));
+});
+
+for (const [name, goals] of Object.entries(SOLUTIONS)) {
+  test(`${name}: each goal can be met, and stays done without its result`, async () => {
+    await widget.open(name);
+
+    for (const [index, [steps, result]] of goals.entries()) {
+      for (const step of steps) {
+        assert.equal(await countDone(goals.length), index, `done too early: ${result}`);
+        await take(step);
+      }
+      await widget.shows(result, '.status');
+      assert.equal(await countDone(goals.length), index + 1, `not done: ${result}`);
+    }
+    await widget.checkWording();
+    await widget.checkAccessibility();
+
+    await widget.load(name);
+    const status = await widget.text('.status');
+    assert.equal(await countDone(goals.length), goals.length);
+    assert.deepEqual(goals.filter(([, result]) => status.includes(result)), []);
+    assert.deepEqual(widget.page.problems.splice(0), []);
+  });
+}
