@@ -12,7 +12,7 @@ import { fill, h } from '../dom.js';
  */
 export function card(name, title, goal, ...children) {
   return h('section', { className: `widget ${name}`, 'aria-label': title },
-    h('p', { className: 'title' }, title, goal.mark),
+    h('p', { className: 'title' }, goal.mark, title),
     goal.element,
     children);
 }

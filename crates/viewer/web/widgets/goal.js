@@ -3,7 +3,7 @@ import { fill, h } from '../dom.js';
 import { DoneTasks } from '../stage/done-tasks.js';
 
 export class Goal {
-  /** The card shows this beside its title, where it doesn't move the controls. */
+  /** The card shows this above its title, where it doesn't move the controls. */
   mark = h('b', { className: 'done-mark' });
   #done;
 

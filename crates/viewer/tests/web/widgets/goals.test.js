@@ -63,7 +63,7 @@ async function take(step) {
   await widget.page.until(`${part()}.ariaBusy !== 'true'`);
 }
 
-/** How many goals the widget shows as done, in its checklist or beside its title. */
+/** How many goals the widget shows as done, in its checklist or above its title. */
 async function countDone(total) {
   const mark = await widget.page.run(`${part('.done-mark')}?.textContent`);
   if (mark === undefined) return widget.page.run(`${part()}.querySelectorAll('.met').length`);
