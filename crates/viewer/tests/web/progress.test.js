@@ -63,6 +63,8 @@ it('names what is wrong with a damaged file', () => {
     [text.replace('entries', 'other'), /missing/],
     [withEntry('stars/coin/work', 2), /stars\/coin\/work” is damaged/],
     [withEntry('round/016J-1ENE', round(4, true)), /016J-1ENE” is damaged/],
+    [withEntry('coin/game', '{"share":0.3,"seed":1,"moves":[{"type":"spend"}]}'), /game” is damaged/],
+    [withEntry('game/figure/raft-game', '{"moves":[[1,"heal"]]}'), /raft-game” is damaged/],
     [withEntry('unknown', 'value'), /unknown” is damaged/],
     [RELEASED_FILE.replace('true', '"yes"'), /answer 1 is damaged/],
     [RELEASED_FILE.replace('"case":3', '"case":999'), /case 999/],

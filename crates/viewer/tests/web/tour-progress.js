@@ -262,6 +262,50 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
     await page.until(`Math.abs(${top} - ${before}) < 2`);
   }));
 
+  it('resumes a Raft game, which still earns its stars', () => session(newProfile(), async page => {
+    const openGame = () => openAt(page, 'raft.html', 'raft-game', RAFT);
+    await openGame();
+    const [first, ...rest] = await page.run(`${RAFT}.player.film.lesson.tasks[0].clicks`);
+    await pressAll(page, RAFT, ['1.', first]);
+
+    await open(page, 'stage.html#piece=figure/raft-game&move=200000000+crash+n1');
+    await shows(page, 'part of the link may be missing');
+    await openGame();
+    await showsIn(page, RAFT, 'Moves: 1 · Par: 3');
+    await pressAll(page, RAFT, rest);
+    await page.until(`${RAFT}.querySelector('.at-par')`);
+
+    await openGame();
+    await showsIn(page, RAFT, 'Moves: 0');
+    await pressAll(page, RAFT, ['Mystery round', first]);
+    await openGame();
+    for (const text of ['Moves: 1', 'One rule is secretly off']) await showsIn(page, RAFT, text);
+    assert.equal(await page.run(`${RAFT}.querySelector('.rules').checkVisibility()`), false);
+  }));
+
+  it('resumes a coin game, also in another profile', async () => {
+    const openGame = page => openAt(page, 'proof-of-work.html', 'widgets/coin', COIN);
+    const file = await session(newProfile(), async page => {
+      await openGame(page);
+      await pressAll(page, COIN, ['Signatures', 'Work', 'Spend coin C', 'Edit payment C']);
+      await openGame(page);
+      await showsIn(page, COIN, 'block 4 pays coin C to you');
+
+      await open(page, 'index.html');
+      return exported(page);
+    });
+
+    await session(newProfile(), async page => {
+      await open(page, 'index.html');
+      await importFile(page, 'progress.json', file);
+      await shows(page, 'coin game');
+
+      await openGame(page);
+      await pressAll(page, COIN, ['Mine block 4', 'Publish']);
+      await showsIn(page, COIN, 'Stolen!');
+    });
+  });
+
   it('plays and exports if storage is blocked', () => session(newProfile(), async page => {
     const source = `for (const name of ['localStorage', 'sessionStorage']) {
       Object.defineProperty(window, name, { get() { throw new Error('blocked'); } });

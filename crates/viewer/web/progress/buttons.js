@@ -16,6 +16,7 @@ const SUBJECTS = [
   ['case', 'answers'],
   ['round/', 'rounds'],
   ['stars/', 'stars'],
+  ['game/', 'Raft game'],
   ['coin/', 'coin game'],
   ['scaling/', 'designs'],
   ['language', 'choice of language'],

@@ -1,6 +1,7 @@
 /** What the store holds: each kind of record, its valid values, and how two values are merged. */
 import { DONE } from '../stage/done-tasks.js';
 import { store } from '../stage/storage.js';
+import { parseCoinGame, parseRaftGame } from './games.js';
 
 /**
  * @typedef {Map<string, string>} Entries
@@ -49,6 +50,8 @@ const KINDS = [
     isValid: text => Boolean(parseRound(text)),
     merge: highest(roundRank),
   },
+  { key: /^game\/./, isValid: text => Boolean(parseRaftGame(text)) },
+  { key: /^coin\/game$/, isValid: text => Boolean(parseCoinGame(text)) },
   { key: /^coin\/defences$/, merge: highest(names => names.split(' ').length) },
   { key: /^coin\/winning-share$/, isValid: percent => /^\d\d$/.test(percent) },
   { key: /^scaling\/(game\/.*predictions|.+\/best)$/, merge: highest(leadingNumber) },

@@ -5,6 +5,7 @@
  * and its number of clicks is that rule's par.
  */
 import { fill, h, set } from '../dom.js';
+import { parseRaftGame } from '../progress/games.js';
 import { Coach } from './coach.js';
 import { onlyWhen, optionalButton, toggle } from './controls.js';
 import { DoneTasks, turnLabel } from './done-tasks.js';
@@ -14,7 +15,11 @@ import { screen } from './screen.js';
 import { shareLink } from './share.js';
 import { progress } from './solution.js';
 import { Stars } from './stars.js';
+import { store } from './storage.js';
 import { counted, lastMove } from './telling.js';
+import { turnLength } from './turns.js';
+
+/** @import { SavedRaftGame } from '../progress/games.js' */
 
 /** How much help the reader has asked for. */
 const NO_HELP = 0,
@@ -80,6 +85,32 @@ class Challenge {
 
   get isOver() {
     return Boolean(this.player.finding) || this.hasWon;
+  }
+
+  /** A mystery round goes on until its rule is named. @returns {SavedRaftGame | undefined} */
+  get unfinished() {
+    const { player, coach, help } = this;
+    const { isSecret, play } = player;
+    const isFinished = this.isOver && !isSecret;
+    if (isFinished || play.moves.length === 0) return undefined;
+
+    const labels = [...coach.gestures.labels].filter(([at]) => play.moves.some(it => it[0] === at));
+    return { moves: play.moves, set: play.set ?? {}, labels, help, isSecret };
+  }
+
+  /** @param {SavedRaftGame} game */
+  async resume({ moves, set: values, labels, help, isSecret }) {
+    const { player, coach } = this;
+    coach.gestures.labels = new Map(labels);
+    player.isSecret = isSecret;
+
+    const [lastMoveAt] = moves[moves.length - 1];
+    const until = lastMoveAt + 2 * turnLength(player.film);
+    await player.change(() => ({ moves, set: values, until }));
+
+    if (player.error) player.isSecret = false;
+    else this.help = Math.min(help, STEPS);
+    player.settle();
   }
 
   /** @type {(nth: number, isOn: boolean) => Promise<void>} */
@@ -210,14 +241,16 @@ const HOW_TO_PLAY =
   'Click a server to crash it, a link to cut it, or a message to drop it. An alarm clock starts ' +
   'an election, and + sends a write.';
 
-/** @type {(player: Player) => HTMLElement} */
-export function challenge(player) {
+/** @type {(player: Player, options: { keepsGame: boolean }) => HTMLElement} */
+export function challenge(player, { keepsGame }) {
   const gestures = new Gestures(player);
   const state = new Challenge(new Coach(gestures, () => picture.picture?.places ?? []));
   // The message comes first, because it decides which targets the picture highlights.
   const text = message(state),
     picture = screen(player, gestures),
     rules = onlyWhen(player, switches(state), () => !player.isSecret);
+  if (keepsGame && state.isGame) void keepGame(state);
+
   return h(
     'div',
     { className: 'frame challenge' },
@@ -231,6 +264,24 @@ export function challenge(player) {
       onlyWhen(player, suspects(state), () => player.isSecret && Boolean(player.finding)),
     h('div', { className: 'bar' }, buttons(state)),
   );
+}
+
+/** Resumes the saved game, and then saves each change. @param {Challenge} state */
+async function keepGame(state) {
+  const { player, coach } = state;
+  const key = `game/${player.piece.id}`;
+  const serialize = () => JSON.stringify(state.unfinished) ?? '';
+
+  const game = parseRaftGame(store.get(key));
+  if (game) await state.resume(game);
+
+  // Only a change on this page is saved, so an idle tab doesn't undo the moves of another.
+  let saved = store.get(key);
+  player.listeners.push(() => {
+    if (player.waiting || coach.gestures.pending || serialize() === saved) return;
+    saved = serialize();
+    store.set(key, saved);
+  });
 }
 
 /** @type {(state: Challenge) => HTMLElement} */

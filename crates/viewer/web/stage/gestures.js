@@ -16,7 +16,7 @@ export class Gestures {
   /** The number of moves in progress, whose labels aren't in `made` yet. */
   pending = 0;
   /** The labels of the gestures made at each time. @type {Map<number, string[]>} */
-  #labels = new Map();
+  labels = new Map();
 
   /**
    * With a `choice`, as in the playground, a click selects a server or a message instead.
@@ -30,7 +30,7 @@ export class Gestures {
   /** The labels of the gestures in the current run, in order. */
   get made() {
     const times = new Set(this.player.play.moves.map(([at]) => at));
-    return [...times].flatMap(at => this.#labels.get(at) ?? ['']);
+    return [...times].flatMap(at => this.labels.get(at) ?? ['']);
   }
 
   /** The places that the reader can act on now. @type {(places: Place[]) => Gesture[]} */
@@ -59,7 +59,7 @@ export class Gestures {
     this.pending--;
     if (player.error) return;
     const [at = 0] = player.play.moves.at(-1) ?? [];
-    this.#labels.set(at, all.map(it => it.label));
+    this.labels.set(at, all.map(it => it.label));
     if (this.resumes && !this.choice && !player.isTurnBased) player.start();
     else player.changed();
   }

@@ -4,9 +4,14 @@ import { lessonFrame } from './lesson-frame.js';
 import { staged } from './shell.js';
 import { isChallenge, turnLength } from './turns.js';
 
-/** @type {(player: Player) => HTMLElement} */
-export function stage(player) {
+/**
+ * With `keepsGame`, an unfinished game is saved and resumed. Only a lesson's own figure asks for
+ * that, so that a link never replaces the reader's game.
+ * @type {(player: Player, options?: { keepsGame?: boolean }) => HTMLElement}
+ */
+export function stage(player, { keepsGame = false } = {}) {
   player.isTurnBased = turnLength(player.film) > 0;
   player.preview();
-  return staged(player, isChallenge(player.film) ? challenge(player) : lessonFrame(player));
+  const frame = isChallenge(player.film) ? challenge(player, { keepsGame }) : lessonFrame(player);
+  return staged(player, frame);
 }

@@ -58,7 +58,7 @@ function create(name, placeholder, options) {
 /** @param {string} name @param {Options} options */
 async function simulated(name, { autoplay }) {
   const player = await Player.open(engine(), new URLSearchParams({ piece: `figure/${name}` }));
-  const element = stage(player);
+  const element = stage(player, { keepsGame: true });
   if (!autoplay) return element;
   whenVisible(element, '0px', () => {
     if (!player.step && !player.isOwn) player.autoplay();

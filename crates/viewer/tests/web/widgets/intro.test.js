@@ -6,6 +6,8 @@ import { onEachDevice, part } from './harness.js';
 /** Runs in the page. `tick()` fires the pending timers, and returns their delays. */
 async function mountWithManualTimers(name) {
   const { mountWidget } = await import(new URL('../../../web/widgets/load.js', location));
+  // An unfinished game would be resumed instead.
+  localStorage.clear();
   const timers = new Map();
   let lastId = 0;
   window.setTimeout = (callback, delay) => {

@@ -9,7 +9,9 @@ import { describeEarlierWin, describeFinalWin, drawEnding } from './ending.js';
 import { DEFAULT_LUCK, Game } from './game.js';
 import { HISTORY, describeRace, describeTimeout, formatOdds, isHopeless } from './narration.js';
 import { drawNodes } from './nodes.js';
-import { earnStars, saveRules, saveWin, savedRules, starsOf, winningShare } from './progress.js';
+import {
+  earnStars, forgetGame, saveGame, saveRules, saveWin, savedGame, savedRules, starsOf, winningShare,
+} from './progress.js';
 import { assessRace } from './race.js';
 import { drawWallets } from './wallets.js';
 
@@ -26,10 +28,12 @@ const SCENE_MS = 2100;
 
 /** @param {Options} options */
 export async function mount({ autoplay }) {
-  const settings = { rules: savedRules(), ...DEFAULT_LUCK };
-  const figure = new Figure(await Game.play(settings));
-  await figure.show();
-  if (autoplay) {
+  const { share, seed, moves } = savedGame() ?? { ...DEFAULT_LUCK, moves: [] };
+  const settings = { rules: savedRules(), share, seed };
+  const figure = new Figure(await Game.play(settings, moves));
+  await figure.show(figure.game.outcomes.at(-1));
+
+  if (autoplay && moves.length === 0) {
     const scenes = await Promise.all(HISTORY.map((_, index) => Game.begin(settings, index + 1)));
     introduce(figure.element, showHistory(figure, scenes));
   }
@@ -127,6 +131,11 @@ class Figure {
   /** @param {Outcome} [outcome] */
   async show(outcome, isReplay = false) {
     const { game, status } = this;
+    // After a replay that stops the theft, the next visit starts with the next challenge.
+    const isOver = game.isWon || game.isOutOfTime || isReplay;
+    if (isOver || game.moves.length === 0) forgetGame();
+    else saveGame(game);
+
     if (game.isWon) await this.showWin();
     else if (game.isOutOfTime) {
       status.show([h('b', null, 'Out of time. '), describeTimeout(game)], 'good');

@@ -1,11 +1,16 @@
-/** What the coin game keeps between visits: its stars, its defences, and the final race. */
+/** What the coin game keeps between visits: stars, defences, moves and the final race. */
+import { parseCoinGame } from '../../progress/games.js';
 import { Stars } from '../../stage/stars.js';
 import { store } from '../../stage/storage.js';
 import { DEFENCES } from './defences.js';
 
-/** @import { Defence, Rules } from './validator.js' */
+/**
+ * @import { Game } from './game.js'
+ * @import { Defence, Rules } from './validator.js'
+ */
 
 const RULES_KEY = 'coin/defences';
+const GAME_KEY = 'coin/game';
 const WIN_KEY = 'coin/winning-share';
 const IDS = DEFENCES.map(defence => defence.id);
 const stars = new Stars('coin', IDS.map(name => ({ name })));
@@ -24,6 +29,15 @@ export function savedRules() {
 
 /** @param {Rules} rules */
 export const saveRules = rules => store.set(RULES_KEY, IDS.filter(id => rules[id]).join(' '));
+
+export const savedGame = () => parseCoinGame(store.get(GAME_KEY));
+
+/** @param {Game} game */
+export function saveGame({ settings: { share, seed }, moves }) {
+  store.set(GAME_KEY, JSON.stringify({ share, seed, moves }));
+}
+
+export const forgetGame = () => store.set(GAME_KEY, '');
 
 /** The percentage of the work with which the reader has won the final race, or 0. */
 export const winningShare = () => Number(store.get(WIN_KEY)) || 0;
