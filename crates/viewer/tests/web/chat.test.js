@@ -121,7 +121,8 @@ async function mount(root, name, options) {
   window.timer = null;
   window.setInterval = (tick, ms) => (window.timer = { tick, ms });
   window.clearInterval = () => (window.timer = null);
-  const figure = await chatFigure(`chat/${name}`, `${root}guide/src/figures/chat/${name}.svg`, options);
+  const address = `${root}guide/src/figures/chat/${name}.svg`;
+  const figure = await chatFigure(`chat/${name}`, address, options);
   document.querySelector('main').replaceChildren(figure);
 }
 

@@ -57,7 +57,8 @@ test("tasks and captions use the lesson's names, and only the code that the figu
     const moves = [...starts, ...frames.flatMap(frame => frame.moves)];
     const calls = moves.flatMap(move => move.rows).map(row => row.text);
     const isSent = code => calls.some(call => call.includes(code));
-    const withoutCalls = text => text.replace(/`([^`]+)`/g, (_, code) => (isSent(code) ? '' : code));
+    const withoutCalls = text =>
+      text.replace(/`([^`]+)`/g, (_, code) => (isSent(code) ? '' : code));
 
     const labels = [...starts, ...buttons].map(({ label }) => label);
     const texts = [title, task, ...labels, ...frames.map(frame => frame.text)];

@@ -74,7 +74,8 @@ const TASKS = {
     open: page => openAt(page, 'raft.html', 'raft-rule-4', ONE_RULE),
     async solve(page) {
       await page.run(`void (${ONE_RULE}.player.speed = 20)`);
-      await pressAll(page, ONE_RULE, await page.run(`${ONE_RULE}.player.film.lesson.tasks[0].clicks`));
+      const clicks = await page.run(`${ONE_RULE}.player.film.lesson.tasks[0].clicks`);
+      await pressAll(page, ONE_RULE, clicks);
     },
     before: 'Your turn:',
     result: 'You broke it.',
@@ -93,7 +94,9 @@ const TASKS = {
     figure: CHAT,
     open: page => openAt(page, 'time.html', 'chat/lamport', CHAT),
     async solve(page) {
-      await page.until(`${CHAT}.querySelector('.bubble') && !${CHAT}.getAnimations({ subtree: true })
+      // A message can only be clicked once it has glided into place.
+      await page.until(`${CHAT}.querySelector('.bubble')`);
+      await page.until(`!${CHAT}.getAnimations({ subtree: true })
         .some(it => it.effect.getTiming().iterations === 1 && it.playState === 'running')`);
       await press(page, CHAT, 'Deliver Lunch? to Lima');
     },
