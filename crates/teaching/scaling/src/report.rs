@@ -25,7 +25,6 @@ pub(crate) fn play(setup: &Setup) -> Result<Value, String> {
     let mut report = report(&run)?;
     if report["won"] == false {
         let remedy = remedy::find(&run)?;
-        // What has saved the day is better reading than what explains it.
         if let Some(remedy) = &remedy {
             report["failure"]["lessons"] = json!(remedy.lessons);
         }

@@ -27,7 +27,7 @@ use crate::topology::OCEAN_LATENCY;
 pub(super) struct Failure {
     headline: String,
     explanation: String,
-    lessons: Vec<Lesson>,
+    pub(super) lessons: Vec<Lesson>,
     pub(super) machine: Option<u16>,
     /// The machines that share the blame.
     also_at_fault: Vec<u16>,

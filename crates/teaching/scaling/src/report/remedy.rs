@@ -1,9 +1,9 @@
 //! Finds out what would have saved a lost bad day, by running the day again with it.
 //!
-//! The search starts with every change of settings that can help on that day. If the site still
-//! fails, it enlarges the tier at fault until it doesn't, so it never recommends machines where a
-//! setting is enough. Then it takes the settings back one at a time, and keeps those without which
-//! the day is lost again.
+//! The search starts with the setting that the diagnosis blames, and every change of settings that
+//! can help on that day. If the site still fails, it enlarges the tier at fault until it doesn't,
+//! so it never recommends machines where a setting is enough. Then it takes the settings back one
+//! at a time, and keeps those without which the day is lost again.
 
 use std::collections::BTreeSet;
 
@@ -28,6 +28,8 @@ const TARGET_PERCENT: u64 = 97;
 const TRUSTED_PERCENT_MAX: u64 = 115;
 /// With fewer cells, a flooded one holds too many of the users.
 const CELLS_MIN: u64 = 4;
+/// One worker holds the users' connections, and the other is its spare.
+const PUSH_WORKERS_MIN: u64 = 2;
 
 /// A design that survives the day.
 #[derive(Serialize)]
@@ -104,6 +106,14 @@ const LEASES: Advice = advice(
 );
 const RANDOM_KEY: Advice = advice(lessons::HOT_KEYS, "Spread the account's rows over all shards.");
 const CELLS: Advice = advice(lessons::CELLS, "Keep each user on one of four or more cells.");
+const PUSH: Advice = advice(
+    lessons::DELIVERY,
+    "Let workers push the messages. Without the polls, smaller app servers will do.",
+);
+const FEEDS_ON_READ: Advice =
+    advice(lessons::FAN_OUT, "Build a feed only when somebody wants to read it.");
+const FEEDS_ON_POST: Advice =
+    advice(lessons::FAN_OUT, "Add each post to its readers' feeds, unless a celebrity wrote it.");
 const NO_BUDGET: Advice =
     advice(lessons::BACKFIRE, "Retries can hide the failover, as long as no budget stops them.");
 const NO_CELLS: Advice =
@@ -116,7 +126,10 @@ const NO_KEYS: Advice = advice(lessons::BACKFIRE, "Don't make the disks do extra
 pub(super) fn find(lost: &Run<'_>) -> Result<Option<Remedy>, String> {
     let setup = lost.setup;
     let Some(day) = setup.day else { return Ok(None) };
-    let settings = settings_for(setup, day);
+    let diagnosed = diagnosis::explain(lost).map(|failure| failure.lessons).unwrap_or_default();
+
+    let mut settings = Vec::from_iter(cure(setup, &diagnosed)?);
+    settings.extend(settings_for(setup, day));
     let Some(sizes) = sizes_that_survive(lost, &settings)? else { return Ok(None) };
 
     let mut changes = [settings.as_slice(), &sizes].concat();
@@ -131,7 +144,31 @@ pub(super) fn find(lost: &Run<'_>) -> Result<Option<Remedy>, String> {
             changes = fewer;
         }
     }
-    describe(setup, &changes).map(Some)
+    describe(setup, &changes, diagnosed).map(Some)
+}
+
+/// Changes the setting that the diagnosis blames, if the site then still wins its usual peak.
+fn cure(setup: &Setup, diagnosed: &[Lesson]) -> Result<Option<Change>, String> {
+    let Setup { design, scenario, .. } = setup;
+    let blames_feeds = diagnosed.contains(&lessons::FAN_OUT);
+
+    let (advice, settings) = if diagnosed.contains(&lessons::DELIVERY) {
+        // Smaller app servers pay for the workers.
+        let (workers, cores) = (design.workers.max(PUSH_WORKERS_MIN), design.cores.div_ceil(2));
+        (PUSH, format!("delivery=push,workers={workers},cores={cores}"))
+    } else if blames_feeds && scenario.post_percent >= scenario.feed_percent {
+        (FEEDS_ON_READ, "feeds=pull".into())
+    } else if blames_feeds {
+        (FEEDS_ON_POST, "feeds=hybrid".into())
+    } else {
+        return Ok(None);
+    };
+    let change = Change { advice, settings };
+
+    // A bad day doesn't check every goal, such as the budget and timely delivery.
+    let mut usual = apply(setup, std::slice::from_ref(&change))?;
+    usual.day = None;
+    Ok(verdict::is_won(&Run::simulate(&usual)?).then_some(change))
 }
 
 /// The changes that cost no machines. If either of two is enough, the later one is recommended.
@@ -245,17 +282,19 @@ fn apply(setup: &Setup, changes: &[Change]) -> Result<Setup, String> {
     setup.with(&choices)
 }
 
-fn describe(setup: &Setup, changes: &[Change]) -> Result<Remedy, String> {
+fn describe(setup: &Setup, changes: &[Change], diagnosed: Vec<Lesson>) -> Result<Remedy, String> {
     let saved = apply(setup, changes)?;
     let (before, after) = (setup.choices(), saved.choices());
     let ids = controls::CONTROLS.iter().map(|control| control.id);
+    let is_affordable = pricing::cost(&saved) <= setup.level.budget;
 
     let mut remedy = Remedy {
         code: saved.code(),
-        is_affordable: pricing::cost(&saved) <= setup.level.budget,
+        is_affordable,
         controls: ids.filter(|id| before[id] != after[id]).map(String::from).collect(),
         hints: Vec::new(),
-        lessons: Vec::new(),
+        // What saves the day is better reading than what explains it, if the reader can afford it.
+        lessons: if is_affordable { Vec::new() } else { diagnosed },
     };
     for Change { advice, .. } in changes {
         if !remedy.hints.contains(&advice.hint) {

@@ -11,6 +11,7 @@ const KEYS: &str = "let-the-receiver-recognise-the-retry";
 const BACKFIRE: &str = "when-protection-backfires";
 const REPLICA_READS: &str = "reads=sticky,invalidation=log,replicas=2,retries=budget";
 const BIG_PHOTOS: &str = "cores=8,cdn=large,database-cores=16,retries=budget";
+const POLLING: &str = "cores=16,database-cores=8,connections=raised,shards=2,caches=4,invalidation=write,workers=0,delivery=fast-poll,keys=off,shedding=off";
 
 /// A level, a bad day, changes to the level's best design that lose it, and the linked sections.
 const LOSSES: &[(&str, &str, &[&str], &[&str])] = &[
@@ -39,6 +40,7 @@ const LOSSES: &[(&str, &str, &[&str], &[&str])] = &[
     ("tickets", "peak", &["servers=7"], &["headroom"]),
     ("chat", "retry-storm", &["shedding=off"], &["overload"]),
     ("chat", "lost-zone", &["retries=budget"], &[BACKFIRE]),
+    ("chat", "lost-zone", &[POLLING], &["polling-or-pushing"]),
 ];
 
 /// We know of no design that copes with the crash of a Redis server here, and then loses this day.
@@ -75,6 +77,11 @@ fn check_loss(code: &str, day: &str, expected: &[&str]) -> Result<(), String> {
     let saved = run_on(remedy, day);
     if saved["won"] == false {
         return Err(format!("{remedy} loses too: {}", saved["goals"]));
+    }
+
+    let is_affordable = lost["failure"]["remedy"]["isAffordable"] == true;
+    if is_affordable && run(remedy)["won"] == false {
+        return Err(format!("{remedy} loses the usual peak"));
     }
     Ok(())
 }
