@@ -1,17 +1,25 @@
 /** The store's records, and the file that holds them. */
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { progressFile, readProgress } from '../../web/progress/file.js';
-import { addRecord, isRecord } from '../../web/progress/records.js';
+import { beforeEach, it } from 'node:test';
+import { progressFile, readProgress, withKnownCases } from '../../web/progress/file.js';
+import { importRecords } from '../../web/progress/import.js';
+import { migrateEntry } from '../../web/progress/migration.js';
+import { allPages } from '../../web/progress/open.js';
+import { addRecord, allRecords, isRecord } from '../../web/progress/records.js';
 import { store } from '../../web/stage/storage.js';
 import { numbers as randomBelow } from './random.js';
 import { RELEASED_FILE } from './released-progress.js';
-import { LESSONS, readAsset } from './tour-assets.js';
+import { PAGES, readAsset } from './tour-assets.js';
 
 const CASES = readAsset('cases');
 const ENTRIES = new Map([['lesson/raft.html', 'finished'], ['cases', '3+h9kjk']]);
 const read = text => readProgress(Buffer.from(text), CASES);
 const round = (position, ...marks) => JSON.stringify({ playedAt: 1, position, marks });
+const importAll = records => importRecords(new Map(Object.entries(records)));
+
+beforeEach(() => {
+  for (const key of store.keys('')) store.set(key, '');
+});
 
 it('merges records without losing what the reader has earned', () => {
   for (const [key, own, other, expected] of [
@@ -23,6 +31,10 @@ it('merges records without losing what the reader has earned', () => {
     ['task/chat/lamport/2', '', 'done', 'done'],
     ['task/chat/lamport/2', 'done', 'damaged', 'done'],
     ['cases', '1+a', '2-b.1+a', '1+a.2-b'],
+    ['cases', '1+a.oops', '2-b', '1+a.2-b'],
+    ['cases', '1+a', 'oops.2-b', '1+a.2-b'],
+    ['scaling/photos/reasoning', 'Mine.', 'Theirs.', 'Mine.\n\nTheirs.'],
+    ['scaling/photos/reasoning', 'Mine.', 'Mine. And more.', 'Mine. And more.'],
     ['round/016J-1ENE', round(0, false), round(1, true, true), round(1, true, true)],
     ['round/016J-1ENE', round(1, false), round(1, true), round(1, false)],
     ['scaling/photos/draft', 'mine', 'theirs', 'mine'],
@@ -30,14 +42,58 @@ it('merges records without losing what the reader has earned', () => {
     ['scaling/photos/best', '3 mine', '3 theirs', '3 mine'],
   ]) {
     store.set(key, own);
-    assert.equal(addRecord(key, other), own !== expected, key);
+    addRecord(key, other);
     assert.equal(store.get(key), expected, key);
   }
 });
 
-it('finds every lesson through its case, as the migration in Firefox does', () => {
-  const pages = new Set(['index.html', ...CASES.map(item => item.lesson)]);
-  assert.deepEqual(pages, new Set(LESSONS));
+it('keeps every design and both reasonings in an import, and adds them only once', () => {
+  const level = (draft, best, reasoning) => ({
+    'scaling/photos/best': best,
+    'scaling/photos/draft': draft,
+    'scaling/photos/reasoning': reasoning,
+  });
+  importAll(level('a', '2 b', 'Mine.'));
+
+  const file = level('c', '3 d', 'Theirs.');
+  assert.match(importAll(file), /^Imported your designs and reasoning\. .* offers both\.$/);
+  assert.match(importAll(file), /^This file adds nothing/);
+
+  const expected = { ...level('a', '3 d', 'Mine.\n\nTheirs.'), 'scaling/photos/spares': 'b c' };
+  assert.deepEqual(Object.fromEntries(allRecords()), expected);
+});
+
+it('says what an import could not merge', () => {
+  const games = seed => ({
+    'coin/game': JSON.stringify({ share: 0.3, seed, moves: [{ type: 'wait' }] }),
+    'game/figure/raft-game':
+      JSON.stringify({ moves: [[seed, 'heal']], set: {}, labels: [], help: 0, isSecret: false }),
+  });
+
+  assert.equal(importAll(games(1)), 'Imported your Raft game and coin game.');
+  assert.match(importAll(games(2)), /^Where .* kept its own Raft game and coin game\.$/);
+  assert.deepEqual(Object.fromEntries(allRecords()), games(1));
+});
+
+it("keeps 0.5.0's win as the best design when a one-star design is imported", () => {
+  importRecords(new Map(migrateEntry('scaling/photos/win', 'old')));
+  importAll({ 'scaling/photos/best': '1 new' });
+
+  assert.equal(store.get('scaling/photos/best'), '1 old');
+  assert.equal(store.get('scaling/photos/spares'), 'old new');
+});
+
+it('leaves only the damaged and unknown answers and rounds out of an export', () => {
+  const unknownRound = { playedAt: 1, position: 0, marks: [], cases: [999] };
+  store.set('lesson/raft.html', 'finished');
+  store.set('cases', `oops.3+h9kjk.${(999).toString(36)}-h9kjk`);
+  store.set('round/016J-1ENE', JSON.stringify(unknownRound));
+
+  assert.deepEqual(read(progressFile(withKnownCases(allRecords(), CASES))), ENTRIES);
+});
+
+it('finds every page for the migration in Firefox', () => {
+  assert.deepEqual(allPages(CASES), new Set([...PAGES, 'stage.html']));
 });
 
 it('reads a progress file however an editor has saved it', () => {

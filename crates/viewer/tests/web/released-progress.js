@@ -11,8 +11,19 @@ export const RELEASED_STORAGE = {
   'raft.html': { 'splitbrain-stars/figure/raft-game/one-vote': '2' },
   'proof-of-work.html': { 'splitbrain-coin-signatures': '★', 'splitbrain-coin-work': '★★' },
   'scaling.html': {
-    'splitbrain-scaling/photos/notes': 'More replicas.',
-    'splitbrain-scaling/photos/lost-day': ' ',
+    // The reader earned three stars, won again with one, wrote a note, and changed the design.
+    'splitbrain-progress': 'scaling.html=started',
+    'splitbrain-scaling/game/predictions': '3',
+    'splitbrain-scaling/game/right-predictions': '3',
+    'splitbrain-scaling/game/seed': '1134',
+    'splitbrain-scaling/launch/draft': 'v1/launch/cores=2',
+    'splitbrain-scaling/launch/reasoning': 'One big machine is enough.',
+    'splitbrain-scaling/launch/seen-peak': 'yes',
+    'splitbrain-scaling/launch/win': 'v1/launch/cores=4,database=separate',
+    'splitbrain-scaling/level': 'launch',
+    'splitbrain-stars/scaling-2/launch': '3',
+    // This is what a note that was erased leaves behind.
+    'splitbrain-scaling/photos/reasoning': ' ',
   },
   'what-broke.html': {
     'splitbrain-cases': 'u-h9kjk.3+h9kjl',

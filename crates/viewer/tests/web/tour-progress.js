@@ -1,10 +1,12 @@
 /** Checks that a reader keeps what they have earned. `cargo xtask tour --play` runs these tests. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { encode } from '../../web/cases/code.js';
+import { progressFile } from '../../web/progress/file.js';
 import { browser } from './browser.js';
 import {
   MAIN, answer, downloaded, importFile, pickWrongStep, shownCase, shows,
@@ -12,7 +14,7 @@ import {
 import { firefox } from './firefox.js';
 import { RELEASED_FILE, RELEASED_STORAGE } from './released-progress.js';
 import { loadModel } from './scaling-model.js';
-import { GAME, Reader } from './scaling-reader.js';
+import { GAME, Reader, part } from './scaling-reader.js';
 import { TOUR } from './tour-assets.js';
 import { figure, find, loadFigures, press, scrollToFigure, winGame } from './tour-reader.js';
 import { visitInWebKit } from './webkit.js';
@@ -42,6 +44,11 @@ const exported = page => downloaded(page, 'Export progress', directory, 'splitbr
 /** An expression for whether an element visibly contains this text. */
 const contains = (element, text) => `${element}?.innerText.includes(${JSON.stringify(text)})`;
 const showsIn = (page, element, text) => page.until(contains(element, text));
+const showsDesign = (page, code) => page.until(`${GAME}?.dataset.code === '${code}'`);
+
+/** Writes to the page's own local storage, as 0.5.0 did. */
+const storeLocally = (page, entries) => page.run(`${JSON.stringify(Object.entries(entries))}
+  .forEach(([key, value]) => localStorage.setItem(key, value))`);
 
 /** Opens a lesson, and scrolls to a figure until it is live. */
 async function openAt(page, lesson, name, element) {
@@ -193,8 +200,7 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
   it('migrates what 0.5.0 stored and exported', () => session(newProfile(), async page => {
     for (const [file, entries] of Object.entries(RELEASED_STORAGE)) {
       await open(page, file);
-      await page.run(`${JSON.stringify(Object.entries(entries))}
-        .forEach(([key, value]) => localStorage.setItem(key, value))`);
+      await storeLocally(page, entries);
     }
 
     await page.open(new URL('what-broke.html?again', TOUR).href);
@@ -211,17 +217,39 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
       'stars/figure/raft-game/one-vote': '2',
       'stars/coin/signatures': '1',
       'stars/coin/work': '2',
-      'scaling/photos/notes': 'More replicas.',
-      'scaling/photos/lost-day': undefined,
+      'scaling/launch/best': '1 v1/launch/cores=4,database=separate',
+      'scaling/launch/win': undefined,
+      'scaling/photos/reasoning': undefined,
       'cases': 'u-h9kjk.3+h9kjl.3+h9kjk',
     };
     for (const [key, value] of Object.entries(expected)) assert.equal(entries[key], value, key);
 
     await press(page, MAIN, 'Your last result');
     await shows(page, '9 of 10 solved');
+    await checkReleasedDesigns(page);
   }));
 
   if (name === 'firefox') {
+    it('collects from a page that was missing at first', () => session(newProfile(), async page => {
+      const tour = join(directory, 'tour');
+      const [present, absent] = ['how-to-use.html', 'absent'].map(file => join(tour, file));
+      const visit = file => page.open(pathToFileURL(join(tour, file)).href);
+      cpSync(TOUR, tour, { recursive: true });
+
+      await visit('how-to-use.html');
+      await storeLocally(page, { 'splitbrain-language': 'Go' });
+      await visit('what-broke.html');
+      await storeLocally(page, { 'splitbrain-progress': 'index.html=started' });
+
+      renameSync(present, absent);
+      await visit('what-broke.html');
+      assert.equal(JSON.parse(await exported(page)).entries.language, undefined);
+
+      renameSync(absent, present);
+      await visit('index.html');
+      assert.equal(JSON.parse(await exported(page)).entries.language, 'Go');
+    }));
+
     it('shows a change in another tab', () => session(newProfile(), async page => {
       await open(page, ROUND);
       await shownCase(page);
@@ -234,6 +262,33 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
     }));
     return;
   }
+
+  it('leaves bad answers out of an export', () => session(newProfile(), async page => {
+    await open(page, 'index.html');
+    await storeLocally(page, { 'splitbrain-cases': `3+h9kjl.${(999).toString(36)}+h9kjl.oops` });
+    await open(page, 'what-broke.html');
+
+    const file = await exported(page);
+    assert.equal(JSON.parse(file).entries.cases, '3+h9kjl');
+    await importFile(page, 'progress.json', file);
+    await shows(page, 'This file adds nothing');
+  }));
+
+  it('offers an imported design beside its own', () => session(newProfile(), async page => {
+    const [own, other] = ['v1/launch/cores=2', 'v1/launch/cores=16'];
+    const file = progressFile(new Map([['scaling/launch/draft', other]]));
+    await open(page, 'index.html');
+    await storeLocally(page, { 'splitbrain-scaling/launch/draft': own });
+    await importFile(page, 'progress.json', file);
+    await shows(page, 'Imported your designs.');
+
+    await open(page, 'scaling.html');
+    await showsDesign(page, own);
+    for (const code of [other, own]) {
+      await press(page, GAME, 'Switch to your other design');
+      await showsDesign(page, code);
+    }
+  }));
 
   it('counts a lesson that was read over two visits', () => session(newProfile(), async page => {
     const state = `localStorage.getItem('splitbrain-lesson/big-picture.html')`;
@@ -335,6 +390,23 @@ it('keeps a prediction and the map through a restart of WebKit', async () => {
   assert.equal(state, 'started');
   assert.equal(await visitInWebKit(home, 'raft.html', chosen), prediction);
 });
+
+/** Expects the game to show everything that 0.5.0 stored for it. */
+async function checkReleasedDesigns(page) {
+  const stored = name => RELEASED_STORAGE['scaling.html'][`splitbrain-scaling/launch/${name}`];
+  const designer = new Reader(page, model, catalog);
+
+  await open(page, 'scaling.html');
+  await showsDesign(page, stored('draft'));
+  assert.equal(await page.run(`${part('.levels')}.querySelectorAll('.earned').length`), 3);
+
+  await designer.press('Load your best design');
+  await showsDesign(page, stored('win'));
+  assert.equal(await designer.run(), 'Won with 1 of 3 stars');
+
+  await designer.press('Save to portfolio');
+  assert.equal(await page.run(`${part('textarea')}.value`), stored('reasoning'));
+}
 
 /** Returns the code of the design that the reader has built. */
 async function earnOneOfEach(page) {

@@ -1,6 +1,6 @@
 /** Writes and reads the file in which a reader takes all of their progress to another browser. */
 import { migrateFile } from './migration.js';
-import { isRecord, parseAttempts, parseRound } from './records.js';
+import { formatAttempt, isRecord, parseAttempts, parseRound } from './records.js';
 
 /** @import { Entries } from './records.js' */
 
@@ -13,6 +13,23 @@ const QUOTED_KEY_MAX = 80;
 export function progressFile(entries) {
   const file = { format: FORMAT, version: VERSION, entries: Object.fromEntries(entries) };
   return `${JSON.stringify(file, null, 1)}\n`;
+}
+
+/**
+ * Leaves out the answers and rounds for which `readProgress` would reject the whole file.
+ * @type {(entries: Entries, cases: { number: number }[]) => Entries}
+ */
+export function withKnownCases(entries, cases) {
+  const numbers = new Set(cases.map(item => item.number));
+  const known = new Map([...entries].filter(([key, text]) =>
+    casesOfRound(key, text).every(number => numbers.has(number))));
+
+  const attempts = parseAttempts(entries.get('cases') ?? '');
+  const answers = attempts.filter(({ number }) => numbers.has(number)).map(formatAttempt);
+  if (answers.length > 0) known.set('cases', answers.join('.'));
+  else known.delete('cases');
+
+  return known;
 }
 
 /**
@@ -43,8 +60,13 @@ export function readProgress(bytes, cases) {
 /** @param {Entries} entries */
 function caseNumbers(entries) {
   const answered = parseAttempts(entries.get('cases') ?? '').map(attempt => attempt.number);
-  const rounds = [...entries].filter(([key]) => key.startsWith('round/'));
-  return [...answered, ...rounds.flatMap(([, text]) => parseRound(text)?.cases ?? [])];
+  return [...answered, ...[...entries].flatMap(([key, text]) => casesOfRound(key, text))];
+}
+
+/** Other records have none. @type {(key: string, text: string) => number[]} */
+function casesOfRound(key, text) {
+  if (!key.startsWith('round/')) return [];
+  return parseRound(text)?.cases ?? [];
 }
 
 /** An editor may have saved the file as UTF-16. @param {Uint8Array} bytes */

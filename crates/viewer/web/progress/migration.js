@@ -1,9 +1,9 @@
 /** Migrates what releases up to 0.5.0 kept in the browser, and the files that they exported. */
-import { MS_PER_MINUTE, formatAttempt } from './records.js';
+import { MS_PER_MINUTE, formatAttempt, sparesKey } from './records.js';
 
 /** @import { Entries } from './records.js' */
 
-const FORMER_KEY = /^(progress|rounds|cases-probe|coin-\w+|position\/.*)$/;
+const FORMER_KEY = /^(progress|rounds|cases-probe|coin-\w+|position\/.*|scaling\/.+\/win)$/;
 /** It stood for an empty value. */
 const BLANK = ' ';
 const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
@@ -14,6 +14,8 @@ export const isOutdated = (key, value) => FORMER_KEY.test(key) || value === BLAN
 /** The entries that stand for this one today. @type {(key: string, value: string) => string[][]} */
 export function migrateEntry(key, value) {
   if (!isOutdated(key, value)) return [[key, value]];
+  if (value === BLANK) return [];
+  if (key.startsWith('scaling/')) return migrateWin(key, value);
   if (key.startsWith('coin-')) return [[key.replace('coin-', 'stars/coin/'), `${value.length}`]];
 
   const pairs = [...new URLSearchParams(value)];
@@ -38,6 +40,15 @@ export function migrateFile(file) {
   const entries = new Map(lessons.map(([page, state]) => [`lesson/${page}`, state]));
   if (file.answers.length > 0) entries.set('cases', file.answers.map(migrateAnswer).join('.'));
   return entries;
+}
+
+/**
+ * This was a level's latest win, which has only shown one star for certain. It may well deserve
+ * three, so it stays as a spare when a later win takes its place.
+ * @type {(key: string, code: string) => string[][]}
+ */
+function migrateWin(key, code) {
+  return [[key.replace(/win$/, 'best'), `1 ${code}`], [sparesKey(key), code]];
 }
 
 /** @param {any} value */

@@ -9,6 +9,13 @@ import { addRecord } from './records.js';
 
 /** Whether other pages may still have progress of their own: `pending` or `done`. */
 const COLLECTION_KEY = 'collection';
+/** The pages that have handed theirs over while it is pending. */
+const COLLECTED_KEY = 'collected';
+/** Every other page is a lesson, and ends with a case. */
+const PAGES_WITHOUT_CASE = [
+  'index.html', 'how-to-use.html', 'map.html', 'what-broke.html', 'cheat-sheet.html',
+  'glossary.html', 'stage.html',
+];
 /** A page that is opened with this fragment only moves its progress into the store. */
 const HAND_OVER = '#hand-over';
 
@@ -33,13 +40,17 @@ export async function openStore() {
 
 /**
  * Earlier releases kept a Firefox reader's progress under each lesson's own address, where only
- * that lesson can read it. This opens every lesson once, out of sight.
+ * that lesson can read it. This opens every page once, out of sight.
  */
 export function collectFromLessons() {
   const isPending = store instanceof FrameStore && store.get(COLLECTION_KEY) === 'pending';
   if (isPending) collecting ??= collect();
   return collecting;
 }
+
+/** Every page that can have progress of its own. @param {{ lesson: string }[]} cases */
+export const allPages = cases =>
+  new Set([...PAGES_WITHOUT_CASE, ...cases.map(item => item.lesson)]);
 
 function migrateInPlace() {
   const outdated = localStore.keys('').filter(key => isOutdated(key, localStore.get(key)));
@@ -76,14 +87,21 @@ async function collect() {
   const cases = await asset('cases').catch(() => []);
   if (cases.length === 0) return;
 
-  // Every lesson ends with a case.
-  const lessons = cases.map(item => item.lesson);
-  const pages = new Set(['index.html', 'what-broke.html', ...lessons]);
-  pages.delete(document.documentElement.dataset.tour ?? '');
+  const pages = allPages(cases);
+  const collected = new Set(store.get(COLLECTED_KEY).split(' '));
+  collected.add(document.documentElement.dataset.tour ?? '');
 
+  // A page that doesn't respond in time is tried again on the next visit.
   for (const page of pages) {
+    if (collected.has(page)) continue;
+
     const frame = await openFrame(tourRoot() + page + HAND_OVER);
-    frame?.remove();
+    if (!frame) continue;
+
+    frame.remove();
+    collected.add(page);
+    store.set(COLLECTED_KEY, [...collected].join(' '));
   }
-  store.set(COLLECTION_KEY, 'done');
+
+  if ([...pages].every(page => collected.has(page))) store.set(COLLECTION_KEY, 'done');
 }

@@ -62,10 +62,19 @@ function otherDesigns(game) {
     return button(label, () => game.restore(code), { 'data-key': key });
   };
 
+  const best = progress.best(game.index).code;
+  const spares = progress.spares(level).filter(code => code !== board.code && code !== best);
+  const switches = spares.map((code, position) => {
+    const label = spares.length > 1 ? `other design ${position + 1}` : 'your other design';
+    const props = { title: code, 'data-key': `spare-${position}` };
+    return button(`Switch to ${label}`, () => game.switchTo(code), props);
+  });
+
   return actions(
     button('Start over', () => game.startOver(), { 'data-key': 'reset' }),
     restore('Undo', progress.get(level, 'replaced'), 'undo'),
-    restore('Load your best design', progress.best(game.index).code, 'best'),
+    restore('Load your best design', best, 'best'),
+    switches,
   );
 }
 

@@ -102,7 +102,7 @@ export class Game {
     });
   }
 
-  /** Opens and runs someone else's design. Throws if it is invalid. @param {Shared} shared */
+  /** Opens and runs a shared design. Throws if it is invalid. @param {Shared} shared */
   async openShared({ code, day: dayId }) {
     const board = await this.model.open(code);
     const index = this.catalog.levels.findIndex(({ id }) => id === board.level);
@@ -112,9 +112,13 @@ export class Game {
     const day = this.catalog.levels[index].badDays.find(({ id }) => id === dayId);
     if (dayId !== undefined && !day) throw new Error(`this level has no bad day "${dayId}"`);
 
-    this.#enter(board);
-    Object.assign(this, { isBorrowed: true, notice: '' });
+    this.#enterShared(board);
     void this.#runShared(day);
+  }
+
+  /** Returns to a shared design without running it. @param {string} code */
+  resumeShared(code) {
+    return this.#enqueue(async () => this.#enterShared(await this.model.open(code)));
   }
 
   /** @param {Scaling.Tier | null} tier */
@@ -144,6 +148,14 @@ export class Game {
   /** Goes back to one of the reader's earlier designs for this level. @param {string} code */
   restore(code) {
     return this.#replace(async () => (await this.#savedBoard(this.level, code)) ?? this.board);
+  }
+
+  /** Opens a spare design, and keeps the current one in its place. @param {string} code */
+  switchTo(code) {
+    return this.#enqueue(async () => {
+      const board = await this.#savedBoard(this.level, code);
+      if (board) this.#switchDraft(board);
+    });
   }
 
   showSolution() {
@@ -190,8 +202,10 @@ export class Game {
 
   /** A bad day only comes after a win. @param {Scaling.BadDay} [day] */
   async #runShared(day) {
-    await this.run();
+    this.#simulate(null);
+    await this.#reveal(null);
     if (!day || !this.win) return;
+
     this.#simulate(day);
     await this.#reveal(null);
   }
@@ -297,6 +311,27 @@ export class Game {
     this.#setBoard(board);
     Object.assign(this, { tier: null, answered: null, isBorrowed: false });
     Object.assign(this, { losses: 0, lostDay: null, remedy: null, hintsShown: 0 });
+  }
+
+  /** The reader may well open a link to their own design. @param {Scaling.Board} board */
+  #enterShared(board) {
+    this.#enter(board);
+    this.notice = '';
+    this.isBorrowed = !this.progress.isOwn(this.index, board.code);
+    if (!this.isBorrowed) this.#switchDraft(board);
+  }
+
+  /** Makes this the level's draft, and keeps the former one. @param {Scaling.Board} board */
+  #switchDraft(board) {
+    const { level, progress } = this;
+    const draft = progress.get(level, 'draft');
+
+    // If the best design is also a spare, that is what protects it from a later win.
+    const taken = board.code === progress.best(this.index).code ? '' : board.code;
+    if (draft && draft !== board.code) progress.swapSpare(level, taken, draft);
+
+    this.#setBoard(board);
+    progress.set(level, 'draft', board.code);
   }
 
   /** @param {number} index */

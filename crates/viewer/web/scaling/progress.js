@@ -27,13 +27,28 @@ export class Progress {
 
   /** The winning design with the most stars. @param {number} index */
   best(index) {
-    const level = this.levels[index];
-    const [stars, code] = this.get(level, 'best').split(' ');
-    if (code) return { stars: Number(stars) || 0, code };
+    const [stars, code = ''] = this.get(this.levels[index], 'best').split(' ');
+    return { stars: Number(stars) || 0, code };
+  }
 
-    // Up to version 0.5, the game kept the latest win, without its stars.
-    const latest = this.get(level, 'win');
-    return { stars: latest ? this.stars.of(index) : 0, code: latest };
+  /** The designs that another has displaced, as in an import. @param {{ id: string }} level */
+  spares(level) {
+    return this.get(level, 'spares').split(' ').filter(Boolean);
+  }
+
+  /**
+   * Keeps a design as a spare, in the place of the one that the reader takes out, if that is one.
+   * @type {(level: { id: string }, taken: string, kept: string) => void}
+   */
+  swapSpare(level, taken, kept) {
+    const codes = this.spares(level).map(code => (code === taken ? kept : code));
+    this.set(level, 'spares', [...new Set([...codes, kept])].join(' '));
+  }
+
+  /** @type {(index: number, code: string) => boolean} */
+  isOwn(index, code) {
+    const level = this.levels[index];
+    return [this.get(level, 'draft'), this.best(index).code, ...this.spares(level)].includes(code);
   }
 
   /** @type {(index: number, code: string, stars: number) => void} */
