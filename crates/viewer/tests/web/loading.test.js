@@ -43,8 +43,7 @@ test('the scaling game opens a linked design and runs it without Rust', async ()
   const reader = new Reader(page), known = page.problems.length;
   await open('/guide/scaling#design=v1/launch/cores=4');
   await reader.reach('launch');
-  // The third star needs a bad day.
-  assert.match(await reader.run(), /Won with 2 of 3 stars/);
+  assert.match(await reader.run(), /^Won with a borrowed design/);
   assert.deepEqual(page.problems.slice(known), []);
 });
 

@@ -37,7 +37,7 @@ function useDevice({ width, height, isTouch, theme }) {
   });
   beforeEach(() => page.open(PAGE.href, GAME));
   afterEach(async () => {
-    await page.run('localStorage.clear()');
+    await page.run('localStorage.clear(), sessionStorage.clear()');
     await page.leave();
     assert.deepEqual(page.problems.splice(0), []);
   });
@@ -278,10 +278,56 @@ describe('on any device', () => {
     await replaceDesign('best', winning);
   });
 
-  it('offers the win that version 0.5 has stored as the best design', async () => {
-    await page.run(`localStorage.setItem('splitbrain-scaling/${first.id}/win', '${winning}')`);
+  it('replaces the win from version 0.5 with a better one, and keeps it as a spare', async () => {
+    const { code } = await model.describe(first.id, first.solutions[1]);
+    await page.run(`localStorage.setItem('splitbrain-scaling/${first.id}/win', '${code}')`);
+    await page.run(`localStorage.setItem('splitbrain-stars/scaling-2/${first.id}', '3')`);
     await reload();
+    await reader.build(first.id, first.solutions[0]);
+    assert.equal(await reader.run(), 'Won with 2 of 3 stars');
+
+    await reload();
+    await replaceDesign('spare-0', code);
     await replaceDesign('best', winning);
+  });
+
+  it('keeps a changed shared design through a link to a section and a reload', async () => {
+    await openLink(`v1/${first.id}/cores=2`);
+    await reader.build(first.id, { cores: 4 });
+    const code = await reader.code();
+
+    await page.run(`location.hash = 'bad-days'`);
+    await reload();
+    assert.equal(await reader.code(), code);
+    assert.match(await reader.text('.panel'), /isn’t yours/);
+  });
+
+  it("treats a link to the reader's draft or best design as their own", async () => {
+    const openOwn = async code => {
+      await page.leave();
+      await page.open(`${PAGE.href}#design=${code}`, GAME);
+      assert.match(await reader.verdict(), /^Won with \d of 3 stars/);
+    };
+    await reader.build(first.id, first.solutions[0]);
+    await openOwn(winning);
+
+    await reader.build(first.id, first.solutions[1]);
+    const draft = await reader.code();
+    await openOwn(winning);
+    await reload();
+    await replaceDesign('spare-0', draft);
+  });
+
+  it('links to its own sections in a page that was saved as one file', async () => {
+    await openLink(`v1/${first.id}/cores=4&day=peak`);
+    await page.until(part('.lost'));
+    await reader.press('Share');
+    await reader.press('Save as a page');
+    const file = await downloaded(`my-${first.id}-design.html`);
+
+    await page.open(pathToFileURL(file).href, part('.lost a.lesson'));
+    assert.equal(await page.run(`${part('a.lesson')}.getAttribute('href')`), '#headroom');
+    rmSync(file);
   });
 
   it('gives no stars for a solution that was changed and changed back', async () => {
@@ -293,7 +339,8 @@ describe('on any device', () => {
     await reader.build(first.id, first.solutions[0]);
 
     await reader.run();
-    assert.match(await reader.faceBadDays(), /^Survived/);
+    assert.match(await reader.faceBadDays(), /^Survived .* earns no stars$/);
+    assert.ok(await page.run(`!${part('.won .earned')}`));
     assert.match(await reader.text('.panel'), /it earns no stars/);
     assert.ok(await page.run(`!${part('.levels .earned')}`));
   });
@@ -333,6 +380,7 @@ describe('on any device', () => {
     await reader.press('Download');
     const note = readFileSync(await downloaded(`${first.id}.md`), 'utf8');
     assert.ok(note.startsWith(`# ${first.title}\n`) && note.includes(`Design code: \`${winning}\``));
+    assert.match(note, /\| Result \| Won .* earns no stars \|/);
     assert.match(note, /## Design\n\n\|.*## Measurements\n\n\|.*## Bad days\n\n\|.*## Reasoning\n\nOne <b>big/s);
   });
 

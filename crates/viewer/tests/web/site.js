@@ -77,8 +77,7 @@ test('the scaling game runs a linked design', async () => {
   await open('scaling.html#design=v1/launch/cores=4');
   const reader = new Reader(page);
   await reader.reach('launch');
-  // The third star needs a bad day.
-  assert.match(await reader.run(), /Won with 2 of 3 stars/);
+  assert.match(await reader.run(), /^Won with a borrowed design/);
 });
 
 test('nothing was asked of another host, and nothing went wrong', () => {

@@ -1,7 +1,11 @@
-/** Says that a shared design or a solution isn't the reader's, and leads back to their own. */
+/** A shared design or a solution isn't the reader's. It earns nothing, and stays in its tab. */
 import { button, help } from './widgets.js';
 
-/** @param {import('./game.js').Game} game */
+/** @import { Game } from './game.js' */
+
+const tabKey = () => `splitbrain-borrowed/${location.pathname}`;
+
+/** @param {Game} game */
 export function borrowedNote(game) {
   if (!game.isBorrowed) return null;
 
@@ -10,4 +14,27 @@ export function borrowedNote(game) {
     'This design isn’t yours. You can change it, but it earns no stars. ',
     button('Back to your design', goBack, { className: 'link', 'data-key': 'own-design' }),
   );
+}
+
+/** Completes "Won" or "Survived". @type {(game: Game, stars: number) => string} */
+export const withStars = ({ isBorrowed }, stars) =>
+  (isBorrowed ? 'with a borrowed design, which earns no stars' : `with ${stars} of 3 stars`);
+
+/** The address alone isn't enough, because a link to a section replaces it. @param {Game} game */
+export function keepForTab({ isBorrowed, board }) {
+  try {
+    if (isBorrowed) sessionStorage.setItem(tabKey(), board.code);
+    else sessionStorage.removeItem(tabKey());
+  } catch {
+    // If storage is blocked, the address will have to do.
+  }
+}
+
+/** The code of the borrowed design that this tab has shown last, or ''. */
+export function keptForTab() {
+  try {
+    return sessionStorage.getItem(tabKey()) ?? '';
+  } catch {
+    return '';
+  }
 }

@@ -8,6 +8,7 @@ import { compile } from '../stage/engine.js';
 import { embeddedFragment } from '../stage/share.js';
 import { store } from '../stage/storage.js';
 import { boardView } from './board.js';
+import { keepForTab, keptForTab } from './borrowed.js';
 import { brief, goals, levelPicker, messages, runBar, stepPanel, stepPicker } from './frame.js';
 import { Game } from './game.js';
 import { FRAGMENT, readShared, sharedText } from './links.js';
@@ -29,6 +30,10 @@ export async function mountGame(still, { autoplay }) {
     { levels } = catalog,
     game = new Game(model, catalog, await model.describe(levels[0].id, levels[0].start));
   await game.openLevel(Math.max(0, levels.findIndex(({ id }) => id === store.get(LEVEL_KEY))));
+
+  const kept = keptForTab();
+  if (kept && !location.hash.startsWith(FRAGMENT)) await game.resumeShared(kept);
+
   const element = assemble(game, theme, autoplay);
   still.replaceWith(element);
   game.update();
@@ -87,15 +92,19 @@ async function followLinks(game, view) {
     view.scrollIntoView();
   };
 
-  const embedded = history.state?.hasLeftLink ? '' : embeddedFragment();
-  game.listeners.push(() => updateAddress(game));
+  const hasMovedOn = game.isBorrowed || history.state?.hasLeftLink;
+  const embedded = hasMovedOn ? '' : embeddedFragment();
+  game.listeners.push(() => updateAddress(game), () => keepForTab(game));
   addEventListener('hashchange', ({ newURL }) => open(new URL(newURL).hash));
   await open(location.hash || embedded);
+
+  // If the page's design is the reader's own, a reload shows their latest draft instead.
+  if (embedded && !location.hash) history.replaceState({ ...history.state, hasLeftLink: true }, '');
 }
 
 /**
- * A borrowed design is never stored, so the address keeps it for a reload. Once the reader moves
- * on, a reload shows their own design.
+ * The address follows a borrowed design and its bad day, so that a reload runs them again. Once the
+ * reader moves on, a reload shows their own design.
  * @param {Game} game
  */
 function updateAddress({ isBorrowed, board, day }) {

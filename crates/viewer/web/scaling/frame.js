@@ -2,6 +2,7 @@
 import { fill, h, set } from '../dom.js';
 import { marked } from '../stage/questions.js';
 import { store } from '../stage/storage.js';
+import { withStars } from './borrowed.js';
 import { designPanel } from './design.js';
 import { dollars } from './numbers.js';
 import { predictPanel } from './predict.js';
@@ -66,7 +67,7 @@ export function messages(game) {
     verdict = h('p', { className: 'spoken', role: 'status' });
   game.listeners.push(() => {
     const { report, day } = game;
-    const success = `${day ? 'Survived' : 'Won'} with ${game.stars} of 3 stars`;
+    const success = `${day ? 'Survived' : 'Won'} ${withStars(game, game.stars)}`;
     const question = game.step === 'predict' ? 'Which part will fail first?' : null;
     const result = report ? (report.failure?.headline ?? success) : question;
     set(notice, 'textContent', game.notice || (store.isSaving ? '' : UNSAVED));

@@ -1,4 +1,5 @@
 /** Writes a design and its result as a Markdown note for the learner's portfolio. */
+import { withStars } from './borrowed.js';
 import { dollars } from './numbers.js';
 import { chosenIndex } from './tiers.js';
 
@@ -12,7 +13,8 @@ export const settings = (controls, { design, disabled }) =>
  * @type {(game: import('./game.js').Game, assessment: Scaling.Assessment, reasoning: string) =>
  * string}
  */
-export function designNote({ catalog, level, controls }, assessment, reasoning) {
+export function designNote(game, assessment, reasoning) {
+  const { catalog, level, controls } = game;
   const { board, failure, stars, measurements, badDays } = assessment;
   const days = badDays.map((report, position) =>
     [level.badDays[position].title, report.failure?.headline ?? 'Survived']);
@@ -25,7 +27,7 @@ export function designNote({ catalog, level, controls }, assessment, reasoning) 
     table(['Setting', 'Choice'], settings(controls, board)),
     '## Measurements',
     table(['Measurement', 'Value'], [
-      ['Result', failure ? failure.headline : `Won with ${stars} of 3 stars`],
+      ['Result', failure ? failure.headline : `Won ${withStars(game, stars)}`],
       ['Budget used', `${dollars(board.cost)} of ${dollars(level.budget)} a month`],
       ...measurements,
     ]),

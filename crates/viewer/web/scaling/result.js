@@ -94,14 +94,22 @@ function tierToChange({ board, controls }, { machine, remedy }) {
 /** @param {Scaling.Failure} failure */
 function reading({ lessons, remedy }) {
   const links = lessons.map((lesson, position) => [position > 0 && ' and ', lessonLink(lesson)]);
-  return h('p', null, remedy ? 'Read what would have saved this day: ' : 'Read: ', links);
+
+  // If the remedy is over budget, the first link is about the cause.
+  const lead = remedy?.isAffordable ? 'Read what would have saved this day: ' : 'Read: ';
+  return h('p', null, lead, links);
 }
 
 /** A page that was saved on its own has no other lessons. @param {Scaling.Lesson} lesson */
 function lessonLink({ title, page, section }) {
-  if (isStandalone()) return `“${title}” in the full guide`;
-  const href = `${tourRoot()}${page}.html#${section}`;
-  return h('a', { href, target: '_blank', className: 'lesson' }, title);
+  const file = `${page}.html`;
+  if (!isStandalone()) {
+    const href = `${tourRoot()}${file}#${section}`;
+    return h('a', { href, target: '_blank', className: 'lesson' }, title);
+  }
+
+  if (file !== document.documentElement.dataset.tour) return `“${title}” in the full guide`;
+  return h('a', { href: `#${section}`, className: 'lesson' }, title);
 }
 
 /** @param {Game} game */
@@ -113,7 +121,7 @@ function win(game) {
     h('div', { className: 'callout good won' },
       h('div', { className: 'split' },
         heading(day ? `You survived: ${day.title}` : 'Your site held up!'),
-        stars(game.stars)),
+        !game.isBorrowed && stars(game.stars)),
       hasMoreDays && !day && h('p', null, 'That was the peak that you planned for. Not every day is.')),
     actions(
       hasMoreDays && button(label, () => game.faceBadDays(), { ...PRIMARY, 'data-key': 'bad-day' }),
