@@ -1,5 +1,7 @@
 //! Formats numbers for the reader.
 
+use std::ops::Range;
+
 use crate::scenario::{MS, SECOND};
 
 /// For example, `12,500`.
@@ -48,6 +50,11 @@ pub(crate) fn duration(microseconds: u64) -> String {
         500..SECOND => format!("{} ms", ratio(microseconds, MS)),
         _ => format!("{} s", ratio(microseconds, SECOND)),
     }
+}
+
+/// A part of the run, such as `from 8 to 20 s`.
+pub(crate) fn period(span: &Range<u64>) -> String {
+    format!("from {} to {} s", ratio(span.start, SECOND), ratio(span.end, SECOND))
 }
 
 pub(crate) fn plural(count: u64, noun: &str) -> String {

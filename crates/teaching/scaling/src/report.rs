@@ -65,6 +65,7 @@ fn report(run: &Run<'_>) -> Result<Value, String> {
     let par_parts = catalog::par(setup.level)?;
     let mut parts = pricing::moving_parts(setup);
     let is_simple = parts.len() <= par_parts.len();
+    let missing_parts = Vec::from_iter(par_parts.iter().filter(|part| !parts.contains(part)));
     parts.retain(|part| !par_parts.contains(part));
     Ok(json!({
         "board": board::describe(setup),
@@ -72,6 +73,7 @@ fn report(run: &Run<'_>) -> Result<Value, String> {
         "won": failure.is_none(),
         "isSimple": is_simple,
         "spareParts": parts,
+        "missingParts": missing_parts,
         "goals": goals,
         "failure": failure,
         "scale": setup.scale(),

@@ -12,7 +12,7 @@ export function scorecard(game) {
   const parts = `You use ${plural(board.parts.length, 'moving part')}`;
   const simplicity = win.isSimple
     ? `${parts}.`
-    : `${parts}, and we need ${level.par.parts}. We do without: ${win.spareParts.join(', ')}.`;
+    : `${parts}, and we need ${level.par.parts}. ${differences(win)}`;
   const hasLostDay = [...days.values()].some(({ won }) => !won);
   const survival = game.hasSurvived || (hasLostDay ? false : null);
   return [
@@ -23,6 +23,12 @@ export function scorecard(game) {
       check(survival, 'Survive every bad day',
         h('ul', null, level.badDays.map(day => badDay(game, day))))),
   ];
+}
+
+/** How the simplest design that we know differs from this one. @param {Scaling.Report} win */
+function differences({ spareParts, missingParts }) {
+  const without = `We do without: ${spareParts.join(', ')}.`;
+  return missingParts.length > 0 ? `${without} We add: ${missingParts.join(', ')}.` : without;
 }
 
 /** @param {Game} game @param {Scaling.BadDay} day */

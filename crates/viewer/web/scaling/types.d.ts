@@ -108,6 +108,8 @@ declare namespace Scaling {
     isSimple: boolean;
     /** The moving parts that the best known design does without. */
     spareParts: string[];
+    /** The moving parts that only the best known design has. */
+    missingParts: string[];
     /** `met` is null if the run has no evidence either way. */
     goals: { id: string; text: string; met: boolean | null; measured: string }[];
     /** Why the design lost. */
@@ -156,7 +158,9 @@ declare namespace Scaling {
     headline: string;
     /** The bottleneck or cause, with its measurements. */
     explanation: string;
-    /** The sections that teach the remedy. Without one, the section that explains the failure. */
+    /** The part of the run that those two measure, such as "from 8 to 20 s". */
+    period: string | null;
+    /** The sections that teach the remedy. Without an affordable one, the cause's comes first. */
     lessons: Lesson[];
     /** The machine at fault, and one affected request. Null if the design only costs too much. */
     machine: number | null;

@@ -8,7 +8,7 @@ use super::lessons::{self, Lesson};
 use super::verdict;
 use crate::bad_day::{self, BadDay};
 use crate::design::{Cells, Delivery, Feeds, Keys, Refresh, ShardKey, Shedding, Tier};
-use crate::format::{number, ratio, rounded};
+use crate::format::{number, period, ratio, rounded};
 use crate::scenario::SECOND;
 use crate::setup::Setup;
 use crate::simulation::{Run, Usage};
@@ -45,6 +45,10 @@ pub(super) fn explain(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Caus
     }
 
     let mut sentences = vec![measured(run.setup, &usage, is_storm)];
+    if when != *span {
+        sentences.push(format!("That was the worst second, {}.", period(&when)));
+    }
+
     let mut lesson = match usage.resource {
         Resource::Uplink => lessons::BANDWIDTH,
         Resource::Lock => lessons::CHECKOUT,
@@ -58,7 +62,11 @@ pub(super) fn explain(run: &Run<'_>, suspect: &Usage, span: &Range<u64>) -> Caus
         sentences.push(reason);
         lesson = about;
     }
-    if is_storm {
+
+    // After a burst, the storm's lower average would read as if retries had lowered the load.
+    let is_same_resource = (suspect.machine, suspect.resource) == (usage.machine, usage.resource);
+    let is_below_burst = is_same_resource && suspect.with_retries <= usage.percent;
+    if is_storm && !is_below_burst {
         sentences.push(storm(run.setup, suspect));
         if usage.percent <= 100 {
             lesson = lessons::RETRY_STORM;

@@ -12,7 +12,7 @@ use crate::checker::{Outcome, Period};
 use crate::design::{
     Cells, Checkout, Invalidation, Placement, Reads, Retries, SecondRegion, State, Tier,
 };
-use crate::format::{duration, number, percent, rounded, tenths_of_percent};
+use crate::format::{duration, number, percent, period, rounded, tenths_of_percent};
 use crate::goals::{self, Goal};
 use crate::pricing;
 use crate::request::{Error, Request};
@@ -27,6 +27,8 @@ use crate::topology::OCEAN_LATENCY;
 pub(super) struct Failure {
     headline: String,
     explanation: String,
+    /// The part of the run that the headline and the explanation measure, if they do.
+    period: Option<String>,
     pub(super) lessons: Vec<Lesson>,
     pub(super) machine: Option<u16>,
     /// The machines that share the blame.
@@ -96,6 +98,7 @@ fn without_request(headline: &str, explanation: String) -> Failure {
     Failure {
         headline: headline.into(),
         explanation,
+        period: None,
         lessons: vec![lessons::SIZING],
         machine: None,
         also_at_fault: Vec::new(),
@@ -170,7 +173,7 @@ fn explain_outage(run: &Run<'_>, goal: Goal) -> Failure {
     let example =
         example.or_else(|| run.analysis.sample.iter().max_by_key(|(request, _)| wait(request)));
     let request = example.map(|(request, outcome)| playback::request(run.setup, request, *outcome));
-    failure(&headline, cause, request)
+    Failure { period: Some(period(&phase.span)), ..failure(&headline, cause, request) }
 }
 
 fn symptom(run: &Run<'_>, goal: Goal, phase: &Period) -> String {

@@ -44,7 +44,8 @@ pub(super) const CACHES: Lesson = lesson("Caches and stampedes", "load", "caches
 pub(super) const COLD_CACHE: Lesson = lesson("A cold cache", "load", "a-cold-cache");
 pub(super) const STALE_CACHE: Lesson =
     lesson("How a cache goes stale", "redis", "the-old-price-comes-back");
-pub(super) const LOST_UPDATE: Lesson = lesson("Races in SQL", "sql-races", "");
+pub(super) const LOST_UPDATE: Lesson =
+    lesson("Lock what you read", "sql-races", "lock-what-you-read");
 pub(super) const IDEMPOTENCY: Lesson =
     lesson("Idempotency keys", "retries", "let-the-receiver-recognise-the-retry");
 pub(super) const REPLICA_LAG: Lesson =

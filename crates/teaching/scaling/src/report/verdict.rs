@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::bad_day::BadDay;
 use crate::checker::{Period, Rule};
 use crate::design::Tier;
-use crate::format::{duration, number, percent, rounded, tenths_of_percent};
+use crate::format::{duration, number, percent, period, rounded, tenths_of_percent};
 use crate::goals::{self, ERRORS_MAX, Goal, SOLD_PERCENT};
 use crate::pricing;
 use crate::scenario::{DURATION, Product, SECOND, TICKETS};
@@ -44,12 +44,17 @@ pub(super) fn check(run: &Run<'_>, goal: Goal) -> Result {
         }
         Goal::OwnWrites => check_rule(&analysis.own_writes, "missing"),
         Goal::Freshness => check_rule(&analysis.freshness, "late"),
+        Goal::UniqueTickets if analysis.sales.broken > 0 => {
+            let resold = rounded(analysis.sales.broken * setup.scale());
+            (Some(false), format!("about {resold} sales were of a ticket that was already sold"))
+        }
         Goal::UniqueTickets => check_rule(&analysis.sales, "sold twice"),
         Goal::SingleWrites => check_rule(&analysis.single_writes, "repeated"),
         Goal::Durability => check_durability(run),
         Goal::SellOut => {
             let sold = tickets_sold(run);
-            (Some(100 * sold >= SOLD_PERCENT * TICKETS), format!("{} sold", number(sold)))
+            let measured = format!("{} different tickets sold", number(sold));
+            (Some(100 * sold >= SOLD_PERCENT * TICKETS), measured)
         }
         Goal::Budget => {
             let cost = pricing::cost(setup);
@@ -115,14 +120,15 @@ fn check_phases(run: &Run<'_>, phases: &[Period]) -> Result {
     } else {
         format!("{} too slow", percent(bad.slow, bad.total))
     };
-    (Some(false), measured)
+    (Some(false), format!("{measured} {}", period(&bad.span)))
 }
 
 /// `wanted` is how many in 1,000 requests must be on time.
 fn check_on_time(phase: &Period, wanted: u64) -> Result {
     // Rounding up could make a miss look like a hit.
     let tenths = 1_000 * phase.on_time() / phase.total.max(1);
-    (Some(tenths >= wanted), format!("{} on time", tenths_of_percent(tenths)))
+    let measured = format!("{} on time {}", tenths_of_percent(tenths), period(&phase.span));
+    (Some(tenths >= wanted), measured)
 }
 
 fn check_durability(run: &Run<'_>) -> Result {

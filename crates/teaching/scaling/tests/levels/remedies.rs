@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::game::{best_with, catalog, open, run, run_on};
+use super::game::{best_with, catalog, level, open, run, run_on};
 use super::sections;
 
 const KEYS: &str = "let-the-receiver-recognise-the-retry";
@@ -150,4 +150,47 @@ fn the_explanation_gives_the_load_that_the_picture_shows() {
     let machine = usize::try_from(report["failure"]["machine"].as_u64().unwrap()).unwrap();
     let shown = report["usage"][machine]["load"].as_array().unwrap().last().unwrap();
     assert!(shown.as_u64().unwrap().abs_diff(stated) <= 10, "{shown}%: {explanation}");
+}
+
+#[test]
+fn retries_never_seem_to_lower_a_load() {
+    let code = "v1/photos/cores=8,servers=5,state=shared,database=separate,database-cores=4,replicas=1,connections=pooled,shedding=on";
+    let report = run(code);
+    let explanation = report["failure"]["explanation"].as_str().unwrap();
+    assert!(explanation.starts_with("Database 1 is at 195%"), "{explanation}");
+    assert!(explanation.contains("That was the worst second"), "{explanation}");
+    assert!(!explanation.contains("174%"), "{explanation}");
+}
+
+#[test]
+fn a_number_that_covers_a_part_of_the_run_names_that_part() {
+    let code = "v1/tickets/cores=8,servers=4,database=separate,database-cores=8,replicas=1,connections=pooled,caches=1";
+    let report = run(code);
+    let goals = report["goals"].to_string();
+    for expected in ["6.5% failed from 0 to", "about 4,320 sales", "119 different tickets"] {
+        assert!(goals.contains(expected), "{goals}");
+    }
+    assert!(sections::teach(&report, "checkout"));
+
+    let lost = run_on(&best_with("launch", "cores=4"), "peak");
+    let period = lost["failure"]["period"].as_str().unwrap();
+    assert!(lost["goals"][0]["measured"].as_str().unwrap().ends_with(period), "{}", lost["goals"]);
+}
+
+#[test]
+fn the_parts_that_two_designs_differ_in_explain_their_counts() {
+    let report = run(&best_with("connections", "connections=pooled,shedding=on"));
+    let count = |parts: &Value| parts.as_array().unwrap().len();
+    let shared = count(&report["board"]["parts"]) - count(&report["spareParts"]);
+    assert_eq!(shared + count(&report["missingParts"]), level("connections")["par"]["parts"]);
+    assert_eq!(count(&report["missingParts"]), 1);
+}
+
+#[test]
+fn a_remedy_that_is_over_budget_links_to_the_cause_first() {
+    // The large database leaves no money for the app servers that this day takes.
+    let lost = run_on(&best_with("servers", "cores=2,servers=8,database-cores=32"), "lost-zone");
+    assert_eq!(lost["failure"]["remedy"]["isAffordable"], false);
+    let linked = sections::linked(&lost);
+    assert!(linked.len() == 2 && linked[1] == "headroom", "{linked:?}");
 }

@@ -49,14 +49,11 @@ fn lessons(report: &Value) -> &[Value] {
     report["failure"]["lessons"].as_array().unwrap()
 }
 
-/// The Markdown from a lesson's heading to the next one, or its whole page if it has no section.
+/// The Markdown from a lesson's heading to the next one.
 fn text(lesson: &Value) -> String {
     let [page, section] = ["page", "section"].map(|key| lesson[key].as_str().unwrap());
     let path = format!("{}/../../../guide/src/{page}.md", env!("CARGO_MANIFEST_DIR"));
     let markdown = std::fs::read_to_string(path).unwrap();
-    if section.is_empty() {
-        return markdown;
-    }
 
     let found = markdown.split("\n##").find(|part| anchor(part) == section);
     found.unwrap_or_else(|| panic!("{page}.md has no section {section}")).to_owned()
