@@ -345,6 +345,25 @@ describe('on any device', () => {
     assert.ok(await page.run(`!${part('.levels .earned')}`));
   });
 
+  it('gives no stars for a shown solution that was entered by hand, or nudged', async () => {
+    await reader.run();
+    for (const _ of first.hints) await reader.click('[data-key=hint]');
+    await reader.press('Show a solution');
+    await page.until(`${GAME}.dataset.code === '${winning}'`);
+    await replaceDesign('own-design', `v1/${first.id}/`);
+    await reload();
+
+    for (const design of [first.solutions[0], { cores: 4 }]) {
+      await reader.build(first.id, design);
+      assert.match(await reader.run(), /^Won .* earns no stars$/);
+      assert.match(await reader.text('.panel'), /the solution that you saw/);
+    }
+    assert.ok(await page.run(`!${part('.levels .earned')}`));
+
+    await reader.build(first.id, first.solutions[1]);
+    assert.equal(await reader.run(), 'Won with 1 of 3 stars');
+  });
+
   it('shares a lost bad day, whose hints only name controls of its level', async () => {
     const level = levels.find(({ id }) => id === 'connections');
     const { code } = await model.describe(level.id, { ...level.solutions[0], retries: 'always' });

@@ -7,7 +7,10 @@ const tabKey = () => `splitbrain-borrowed/${location.pathname}`;
 
 /** @param {Game} game */
 export function borrowedNote(game) {
-  if (!game.isBorrowed) return null;
+  if (game.earnsStars) return null;
+  if (!game.isBorrowed) {
+    return help('This is the solution that you saw, or one change from it, so it earns no stars.');
+  }
 
   const goBack = () => game.openLevel(game.index);
   return help(
@@ -17,8 +20,8 @@ export function borrowedNote(game) {
 }
 
 /** Completes "Won" or "Survived". @type {(game: Game, stars: number) => string} */
-export const withStars = ({ isBorrowed }, stars) =>
-  (isBorrowed ? 'with a borrowed design, which earns no stars' : `with ${stars} of 3 stars`);
+export const withStars = ({ earnsStars }, stars) =>
+  (earnsStars ? `with ${stars} of 3 stars` : 'with a borrowed design, which earns no stars');
 
 /** The address alone isn't enough, because a link to a section replaces it. @param {Game} game */
 export function keepForTab({ isBorrowed, board }) {

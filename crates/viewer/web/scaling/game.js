@@ -81,6 +81,11 @@ export class Game {
     return this.level.badDays.every(({ id }) => this.days.get(id)?.won);
   }
 
+  /** A shown solution earns nothing, even if the reader enters it by hand. */
+  get earnsStars() {
+    return !this.isBorrowed && !this.progress.copiesSolution(this.index, this.board);
+  }
+
   get stars() {
     if (!this.win) return 0;
     return 1 + Number(this.win.isSimple) + Number(this.hasSurvived);
@@ -162,6 +167,7 @@ export class Game {
     return this.#enqueue(async () => {
       this.#setBoard(await this.model.describe(this.level.id, this.level.solutions[0]));
       Object.assign(this, { tier: null, isBorrowed: true });
+      this.progress.addShownSolution(this.level);
     });
   }
 
@@ -242,7 +248,7 @@ export class Game {
     }
     if (this.isBorrowed) return;
     if (day) progress.addBadDay(level, day, report.won);
-    if (this.win) progress.addWin(this.index, board.code, this.stars);
+    if (this.win && this.earnsStars) progress.addWin(this.index, board.code, this.stars);
   }
 
   /** @param {Scaling.BadDay | null} day @param {Scaling.Remedy | null} remedy */

@@ -4,6 +4,8 @@ import { store } from '../stage/storage.js';
 
 /** What doesn't belong to one level is stored under this name. */
 const GAME = { id: 'game' };
+/** A design that differs from a shown solution in so few controls is a copy of it. */
+const COPY_CHANGES_MAX = 1;
 
 export class Progress {
   /** @param {Scaling.Catalog} catalog */
@@ -49,6 +51,26 @@ export class Progress {
   isOwn(index, code) {
     const level = this.levels[index];
     return [this.get(level, 'draft'), this.best(index).code, ...this.spares(level)].includes(code);
+  }
+
+  /** Also notes which designs the reader had found without it. @param {Scaling.Level} level */
+  addShownSolution(level) {
+    if (this.get(level, 'solution-shown')) return;
+
+    const own = [this.get(level, 'draft'), ...this.spares(level)];
+    this.set(level, 'solution-shown', 'yes');
+    this.set(level, 'before-solution', own.join(' ').trim());
+  }
+
+  /** @type {(index: number, board: Scaling.Board) => boolean} */
+  copiesSolution(index, { code, design }) {
+    const level = this.levels[index];
+    if (!this.get(level, 'solution-shown')) return false;
+
+    const own = [this.best(index).code, ...this.get(level, 'before-solution').split(' ')];
+    const [solution] = level.solutions;
+    const changes = Object.entries(solution).filter(([id, value]) => design[id] !== value);
+    return changes.length <= COPY_CHANGES_MAX && !own.includes(code);
   }
 
   /** @type {(index: number, code: string, stars: number) => void} */

@@ -18,6 +18,9 @@ import { PRIMARY, actions, button, check, heading, help, pairs, stars } from './
  * @import { Playback } from './playback.js'
  */
 
+const ABOUT_THE_END = 'By the end, crashes or a backlog may have moved the load away from the part '
+  + 'that failed first. A load is the work that arrives, so 1,000% is ten times what a part can do.';
+
 const ENDINGS = {
   ok: 'It finished in',
   slow: 'It took',
@@ -44,6 +47,7 @@ export function resultPanel(game, playback) {
     hasRecoveryTime && help('Slow and failed requests don’t count while the chart is shaded.'),
     heading('Measurements'),
     pairs(report.measurements),
+    report.failure && help(ABOUT_THE_END),
     actions(
       button('Share', () => shareDialog(game)),
       button('Save to portfolio', () => portfolioDialog(game)),
@@ -53,12 +57,14 @@ export function resultPanel(game, playback) {
 
 /** @param {Game} game @param {Scaling.Failure} failure @param {Playback} playback */
 function loss(game, failure, playback) {
-  const { headline, explanation, machine, request, remedy } = failure;
+  const { headline, explanation, period, machine, request, remedy } = failure;
   return [
     h('div', { className: 'callout lost' },
       game.day && h('p', null, `A bad day: ${game.day.title}`),
       heading(headline),
       h('p', null, marked(explanation)),
+      period && help(`Unless it says otherwise, this is the average ${period}. `,
+        'The picture shows one second at a time.'),
       game.day && !remedy && h('p', null, 'We tried the usual fixes, and none of them was enough.'),
       reading(failure),
       remedy?.isAffordable === false &&
@@ -121,7 +127,7 @@ function win(game) {
     h('div', { className: 'callout good won' },
       h('div', { className: 'split' },
         heading(day ? `You survived: ${day.title}` : 'Your site held up!'),
-        !game.isBorrowed && stars(game.stars)),
+        game.earnsStars && stars(game.stars)),
       hasMoreDays && !day && h('p', null, 'That was the peak that you planned for. Not every day is.')),
     actions(
       hasMoreDays && button(label, () => game.faceBadDays(), { ...PRIMARY, 'data-key': 'bad-day' }),
