@@ -77,6 +77,9 @@ test('a shared design is found among the punctuation of a message', () => {
   for (const text of [`${code}.`, `<${code}>`, `<${link}>`, `(${link}).`, `“${code}”,`]) {
     assert.deepEqual(readShared(text), { code, day: undefined }, text);
   }
+  for (const text of [`try ${code} please`, `see ${link}, thanks`, code.replace(',', ', ')]) {
+    assert.deepEqual(readShared(text), { code, day: undefined }, text);
+  }
   assert.deepEqual(readShared(`${encodeURIComponent(`${code}&day=peak`)}!`), { code, day: 'peak' });
 });
 

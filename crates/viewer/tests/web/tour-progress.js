@@ -74,7 +74,7 @@ const TASKS = {
     },
     before: 'Your turn.',
     result: 'The bank still has the key',
-    later: '✓ Done. Turn the bug off',
+    later: '✓ Done earlier. To do it again: Turn the bug off',
   },
   oneRule: {
     figure: ONE_RULE,
@@ -276,11 +276,14 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
 
   it('offers an imported design beside its own', () => session(newProfile(), async page => {
     const [own, other] = ['v1/launch/cores=2', 'v1/launch/cores=16'];
-    const file = progressFile(new Map([['scaling/launch/draft', other]]));
+    const file = progressFile(new Map([
+      ['scaling/launch/draft', other],
+      ['scaling/launch/spares', 'v1/launch/cores=x'],
+    ]));
     await open(page, 'index.html');
     await storeLocally(page, { 'splitbrain-scaling/launch/draft': own });
     await importFile(page, 'progress.json', file);
-    await shows(page, 'Imported your designs.');
+    for (const text of ['Imported your designs.', 'Left out 1 design']) await shows(page, text);
 
     await open(page, 'scaling.html');
     await showsDesign(page, own);

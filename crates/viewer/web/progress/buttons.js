@@ -4,7 +4,7 @@ import { asset } from '../site/assets.js';
 import { download } from '../stage/share.js';
 import { announceStoreChange, store } from '../stage/storage.js';
 import { BYTES_MAX, progressFile, readProgress, withKnownCases } from './file.js';
-import { importRecords } from './import.js';
+import { damagedDesigns, importRecords } from './import.js';
 import { collectFromLessons } from './open.js';
 import { allRecords } from './records.js';
 
@@ -46,7 +46,7 @@ async function importProgress(file) {
     if (file.size > BYTES_MAX) throw new Error('it is larger than the limit of 1 MiB');
     const entries = readProgress(new Uint8Array(await file.arrayBuffer()), await asset('cases'));
 
-    const summary = importRecords(entries);
+    const summary = importRecords(entries, await damagedDesigns(entries));
     announceStoreChange();
     return summary;
   } catch (error) {

@@ -145,6 +145,13 @@ export function addRecord(key, value) {
 /** The key of the spare designs of the level that this key belongs to. @param {string} key */
 export const sparesKey = key => key.replace(/[^/]+$/, 'spares');
 
+/** The codes of the designs in a record. @type {(key: string, value: string) => string[]} */
+export function designsIn(key, value) {
+  const kind = kindOf(key);
+  if (kind?.design) return [kind.design(value)];
+  return kind && key === sparesKey(key) ? value.split(' ') : [];
+}
+
 /** Returns whether the design is a new one. @type {(key: string, code: string) => boolean} */
 function addSpare(key, code) {
   return addRecord(sparesKey(key), code) === 'added';
