@@ -7,6 +7,7 @@ import { readAsset, readPage } from './tour-assets.js';
 /** What a web engineer would most likely search for, and the section that explains it. */
 const LIKELY_SEARCHES = {
   'idempotency key': 'retries.html#let-the-receiver-recognise-the-retry',
+  'double charge': 'retries.html#let-the-receiver-recognise-the-retry',
   'exactly once': 'retries.html#let-the-receiver-recognise-the-retry',
   'CAP theorem': 'availability.html#available-or-consistent',
   'eventual consistency': 'counters.html#why-this-always-works',
@@ -56,6 +57,7 @@ test('spelling, punctuation and word forms do not change the first result', () =
     ['Lamport clock', 'Lamport clocks', "Lamport's clock", 'Lamport', 'lamp'],
     ['secondary indexes', 'secondary indices', 'secondary index'],
     ['backpressure', 'back pressure', 'back-pressure'],
+    ['idempotency key', 'idempotency', 'idempotent'],
     ['utilisation', 'utilization'],
     ['linearizable', 'linearizability', 'linearisability'],
     ['retry storm', 'retry storms', 'retries storm'],
