@@ -36,6 +36,10 @@ const middleLeftOf = control => page.run(
 const isOver = (point, selector) =>
   page.run(`Boolean(document.elementFromPoint(${point})?.closest('${selector}'))`);
 
+const outlinedCount = selector => page.run(`[...document.querySelectorAll('${selector}')]
+  .map(button => getComputedStyle(button))
+  .filter(style => style.boxShadow !== 'none' || style.outlineStyle !== 'none').length`);
+
 it('answers neither the fix nor the next case', async () => {
   const broken = CASES.filter(item => item.mistakes.length > 0);
   const review = { playedAt: 1, position: 0, marks: [], cases: broken.map(item => item.number) };
@@ -47,11 +51,13 @@ it('answers neither the fix nor the next case', async () => {
   for (const [index, item] of broken.slice(0, -1).entries()) {
     landed.onFix += await isOver(await doubleTap(stepOf(item.mistakes[0])), '.fixes button');
     assert.match(await page.run(`${MAIN}.innerText`), /Which change fixes it/, item.name);
+    assert.equal(await outlinedCount('.fixes button'), 0, 'a fix looks chosen');
 
     await page.run(`${find('.fixes button')}.click()`);
     landed.onStep += await isOver(await doubleTap(find('.actions .primary')), '.diagram button');
     await shows(page, `Review ${index + 2} of`);
     assert.match(await page.run(`${MAIN}.innerText`), /Click the step/, item.name);
+    assert.equal(await outlinedCount('.diagram button'), 0, 'a step looks chosen');
     if (landed.onFix > 0 && landed.onStep > 0) return;
   }
   assert.fail('no second tap has landed on an answer');
