@@ -303,7 +303,7 @@ test("a task's result is only shown while it's true of the run", async () => {
 
   await reader.press('Bug: ');
   assert.match(await reader.text('.verdict'), /^✗ Alice paid 30 € once/);
-  assert.match(await reader.text('.task'), /^✓ Done\. Turn the bug off/);
+  assert.match(await reader.text('.task'), /^✓ Done earlier\. To do it again: Turn the bug off/);
 });
 
 test('a payment that goes through after its client has given up completes the task', async () => {

@@ -10,6 +10,10 @@ const INTERNAL = [
   /\w=\w/,
   /[{}"]/,
   /\[\d+ \d/,
+  // A message's fields, as in `Ask: id 7, from 1`.
+  /^[A-Z]\w+: [a-z_]+ \d+, [a-z_]+ \d/,
+  // Money that no story has, but that a node's own random transfers produce.
+  /(-\d+|\d{6,}) €/,
   // The IDs of findings and errors, unrendered code, and commands.
   /\b[A-Z]{3,}-[A-Z]{3,}/,
   /key-does-not-exist/,

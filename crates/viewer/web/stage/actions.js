@@ -127,6 +127,7 @@ export function offers(player, choice) {
   const { words } = film.lesson;
   if (!engine)
     return [['This run is a recording, so you cannot change it. Select a node to inspect it.']];
+  if (film.lesson.isReadOnly) return [['This figure has no moves. Select a node to inspect it.']];
   const over = film.header.load ? 'The run is over' : 'All faults have ended';
   if (time >= (film.header.calm_from ?? Infinity))
     return [[`${over}. Rewind to make a change.`]];

@@ -4,6 +4,12 @@ import { store } from './storage.js';
 
 export const DONE = 'done';
 
+/**
+ * The lead of a task that was done in another run. After a bare "Done", its text would read as a
+ * description of the run on screen.
+ */
+export const doneEarlier = (summary = '✓ Done') => `${summary} earlier. To do it again: `;
+
 export class DoneTasks {
   #keys;
 

@@ -94,14 +94,17 @@ function film(header, trace, set) {
 /**
  * @type {(run: Run, nodes: number, beat: number, hidden: string[], lesson: Lesson) => Flight[]}
  */
-function between({ flights, trace }, nodes, beat, hidden, { say, words }) {
+function between({ flights, trace }, nodes, beat, hidden, { say, words, isFigure }) {
   const { events, texts, labels, messages, bodies } = trace,
     all = [];
   /** @type {Map<string, string>} */
   const known = new Map();
+  // No lesson explains a message's fields, so a figure only shows those that a rule has reworded.
+  /** @type {(label: string, body: string) => string} */
+  const worded = (label, body) => say(body) ?? words(isFigure ? label : plain(label, body));
   /** @type {(label: string, body: string) => string} */
   const said = (label, body) =>
-    known.get(body) ?? known.set(body, say(body) ?? words(plain(label, body))).get(body) ?? '';
+    known.get(body) ?? known.set(body, worded(label, body)).get(body) ?? '';
   for (let flight = 0; flight < flights.count; flight++) {
     const send = flights.send[flight],
       from = events.lane[send],

@@ -13,6 +13,7 @@ import {
   scriptSliders,
   toggle,
 } from './controls.js';
+import { doneEarlier } from './done-tasks.js';
 import { nameOf } from './film.js';
 import { Gestures } from './gestures.js';
 import { allBut, isCut, tools } from './moves.js';
@@ -61,7 +62,7 @@ export function lessonFrame(player) {
 function invitation(tasks, begin) {
   const { player, current } = tasks;
   const summary = h('span');
-  player.listeners.push(() => set(summary, 'textContent', `${tasks.done.summary}. `));
+  player.listeners.push(() => set(summary, 'textContent', doneEarlier(tasks.done.summary)));
 
   /** @type {(lead: string | HTMLElement, text: string) => HTMLElement} */
   const line = (lead, text) => h('p', null, h('b', null, lead), marked(text));

@@ -42,9 +42,11 @@ export function readLesson({ script: { lesson: lines = [] }, parts }, lanes) {
   const predict = readPrediction(all('predict')[0] ?? '', Number(all('reveal')[0]));
   const names = named(all('names'), parts ?? [], lanes);
   const isFigure = views.length > 0;
-  const rules = isFigure ? [...all('say'), ...PLAIN_FINDINGS] : all('say');
+  const isReadOnly = views.some(({ args }) => args.includes('read-only'));
 
-  return { views, predict, isFigure, tasks: tasks(lines), names, ...speech(names, rules) };
+  const rules = isFigure ? [...all('say'), ...PLAIN_FINDINGS] : all('say');
+  const { words, say } = speech(names, rules);
+  return { views, predict, isFigure, isReadOnly, tasks: tasks(lines), names, words, say };
 }
 
 /** @type {(line: string, reveal?: number) => Lesson['predict']} */

@@ -168,7 +168,9 @@ export class Player {
   }
 
   get canMove() {
-    return Boolean(this.engine) && this.time < (this.film.header.calm_from ?? Infinity);
+    const { header, lesson } = this.film;
+    if (!this.engine || lesson.isReadOnly) return false;
+    return this.time < (header.calm_from ?? Infinity);
   }
 
   /** The turn being played, and the time of the move after it. */

@@ -1,7 +1,7 @@
 /** A figure's tasks. The reader works on one at a time, with only the controls that it needs. */
 import { fill, h } from '../dom.js';
 import { Coach } from './coach.js';
-import { DoneTasks } from './done-tasks.js';
+import { DoneTasks, doneEarlier } from './done-tasks.js';
 import { nameOf } from './film.js';
 import { isDone } from './goals.js';
 import { tools } from './moves.js';
@@ -122,18 +122,17 @@ export function taskText(tasks) {
     if (state === shown) return;
     shown = state;
     box.hidden = !isActive;
-    box.classList.toggle('done', isActive && isDone);
+    box.classList.toggle('done', isActive && showsResult);
     box.classList.toggle('guided', isGuided);
     if (!isActive) return;
-    if (isDone) {
-      const text = showsResult ? current.then : current.text;
-      return fill(box, h('p', null, h('b', null, '✓ Done. '), marked(text)));
-    }
-    const lead = wasDone && h('b', null, '✓ Done before. ');
+    if (showsResult) return fill(box, h('p', null, h('b', null, '✓ Done. '), marked(current.then)));
+
+    const lead = wasDone && h('b', null, doneEarlier());
+    const hints = hasHint && !isDone ? tasks.actions.map(it => describe(tasks.player, it)) : [];
     fill(
       box,
       h('p', null, lead, advice ? counted(advice) : marked(current.text)),
-      hasHint && h('ol', null, tasks.actions.map(it => h('li', null, describe(tasks.player, it)))),
+      hints.length > 0 && h('ol', null, hints.map(hint => h('li', null, hint))),
     );
   });
   return box;

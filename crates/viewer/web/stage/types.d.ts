@@ -163,6 +163,8 @@ interface Lesson {
     | null;
   /** Whether a script says how to draw the run, which a demo or a saved run doesn't. */
   isFigure: boolean;
+  /** Whether the reader can make no moves, so that the run ends with its story. */
+  isReadOnly: boolean;
   tasks: Task[];
   names: Map<string, string>;
   /** A text, with the figure's names in place of `n1` or `x`. */

@@ -13,6 +13,7 @@ import { eventAt, linesOf, nameOf, status } from '../film.js';
 const REACH = 4;
 /** A longer run shows only its end. */
 const ITEMS_MAX = 3000;
+const CRASH_NOTE = 'crashes';
 
 /**
  * An arrow, or a note if it has no `to`. Lanes are names. `row` and `lands` are the rows in which
@@ -92,7 +93,7 @@ function notes(film, node, shapes, start) {
   /** @type {[number, string, string][]} */
   const all = [];
   for (const { begin, end, isPause } of gaps[node]) {
-    all.push([Math.max(begin, start), isPause ? 'pauses' : 'crashes', 'bad-band']);
+    all.push([Math.max(begin, start), isPause ? 'pauses' : CRASH_NOTE, 'bad-band']);
     if (end < events.count) all.push([end, isPause ? 'wakes up' : 'restarts', 'grid']);
   }
   for (const { begin, end, name } of shapes.includes('role') ? roles[node] : []) {
@@ -120,10 +121,12 @@ export function rows(film, all, x, width) {
   const placed = [];
   /** The last row in which each lane has done or received something. @type {Map<string, number>} */
   const busy = new Map();
+  /** The last row in which each lane has crashed. @type {Map<string | undefined, number>} */
+  const crashed = new Map();
   const steps = all
     .flatMap(line => [
       { line, event: line.event, isEnd: false },
-      ...(line.to && !line.isLost
+      ...(line.to && (!line.isLost || isLostToCrash(film, line))
         ? [{ line, event: line.flight ? line.flight.last : line.event, isEnd: true }]
         : []),
     ])
@@ -132,6 +135,11 @@ export function rows(film, all, x, width) {
   /** @type {(time: number) => number} */
   const paragraph = time => film.paragraphs.findLastIndex(({ from }) => from < time);
   for (const { line, isEnd } of steps) {
+    const crashRow = crashed.get(line.to) ?? -1;
+    if (isEnd && line.isLost) {
+      line.lands = Math.max(line.row, crashRow);
+      continue;
+    }
     if (isEnd) {
       const isSlow = line.flight && line.flight.ends - line.at > 3 * film.beat && !film.isStepped;
       const after = busy.get(line.to ?? '') ?? 0;
@@ -144,6 +152,7 @@ export function rows(film, all, x, width) {
     const row = placed.findIndex(
       (others, nth) =>
         nth >= placed.length - REACH &&
+        nth > crashRow &&
         (nth > last || (nth === last && others.some(it => it.to && it.from === line.from))) &&
         paragraph(others[0].at) === paragraph(line.at) &&
         others.every(other => fits(line, other, x, width)),
@@ -153,9 +162,14 @@ export function rows(film, all, x, width) {
     if (twin) twin.repeats.push(line.at);
     else placed[line.row].push(line);
     busy.set(line.from, line.row);
+    if (line.text === CRASH_NOTE) crashed.set(line.from, line.row);
   }
   return placed;
 }
+
+/** Whether a message reaches a node that is down. @type {(film: Film, line: Line) => boolean} */
+const isLostToCrash = (film, { flight }) =>
+  flight !== undefined && flight.ends > flight.sent && status(film, flight.to, flight.last).isDown;
 
 /**
  * Whether a message only says what its receiver has just heard from somebody else, such as a vote

@@ -15,6 +15,8 @@ import { lines, rows } from './sequence-rows.js';
 
 const HEAD = 46,
   PEOPLE_MAX = 4;
+/** How far from its lane a message ends that is lost to a crash, to stay clear of the note. */
+const BESIDE_CRASH = 44;
 
 /** @type {(setting: Setting) => Drawing} */
 export function sequence(setting) {
@@ -205,10 +207,13 @@ function way({ sheet, setting: { film, memory }, now, x, y, all }, row, line) {
     start = row.top + 22;
   const goal = line.lands > line.row ? all[line.lands].bottom - 1 : start + row.drop;
   const isOver = !flight || (isLost ? isGone(film, flight, now.time) : now.time >= flight.ends);
-  const short = flight && flight.ends - flight.sent < film.beat * 0.7 ? 30 : 12;
+  const usual = flight && flight.ends - flight.sent < film.beat * 0.7 ? 30 : 12;
+  const short = line.lands > line.row ? BESIDE_CRASH : usual;
   const most = isLost ? Math.max(0.5, 1 - short / Math.abs(x(to) - x(from))) : 1;
   const part = isOver ? most : Math.max(0.08, Math.min(most, progress(film, flight, now.time)));
-  const tip = [x(from) + (x(to) - x(from)) * part, y(start + (goal - start) * part)];
+  // A lost message stops short of its lane, but still comes down to the row of the crash.
+  const descent = line.lands > line.row ? most : 1;
+  const tip = [x(from) + (x(to) - x(from)) * part, y(start + ((goal - start) * part) / descent)];
   const style = {
     stroke: flight ? memory.sign(flight).tone : 'amber',
     dash: isAnswer ? [6, 3] : [],

@@ -6,7 +6,7 @@
 import { fitted, textWidth } from '../../text.js';
 import { clock } from '../../words.js';
 import { isWrong } from '../calls.js';
-import { eventAt, linesOf, nameOf, status } from '../film.js';
+import { during, eventAt, linesOf, nameOf, status } from '../film.js';
 import { NARROW, person, pill, server, tear } from './marks.js';
 
 /**
@@ -20,7 +20,7 @@ const ROW = 34,
 /** What is true now reaches so far beyond the present, so that a new span can be seen. */
 const ONWARD = 20;
 /** @type {Record<string, string>} */
-const FILLS = { down: 'grid', paused: 'grid' };
+const FILLS = { down: 'grid', paused: 'grid', unknown: 'grid' };
 
 /** @type {(setting: Setting) => Drawing} */
 export function timeline({ film, width, args, memory }) {
@@ -128,6 +128,26 @@ function bands(film, spec) {
       ? ''
       : (lesson.say(`${name} ${key}: ${value}`) ?? lesson.words(value));
   };
+
+  /** @type {(node: number, event: number) => string} */
+  const nodeState = (node, event) => {
+    const { isDown, isPaused, role } = status(film, node, event);
+    if (isDown) return 'down';
+    if (isPaused) return 'paused';
+    if (name === 'role') return lesson.words(role);
+    return sign ? cell(node, event, other) : linesOf(film, node, event, [name]).join(', ');
+  };
+
+  /**
+   * What a key stands for, such as a pod, doesn't go down with the node that keeps track of it.
+   * @type {(node: number, event: number, key: string) => string}
+   */
+  const keyState = (node, event, key) => {
+    const [gap] = during(gaps[node], event);
+    if (!gap || gap.isPause) return cell(node, event, key);
+    return cell(node, gap.begin - 1, key) ? 'unknown' : '';
+  };
+
   /** @type {(node: number, read: (event: number) => string) => Band['spans']} */
   const spans = (node, read) => {
     const changes = [
@@ -138,11 +158,7 @@ function bands(film, spec) {
       (a, b) => a - b,
     );
     return times
-      .map(from => {
-        const event = eventAt(film, from),
-          { isDown, isPaused } = status(film, node, event);
-        return { from, text: isDown ? 'down' : isPaused ? 'paused' : read(event) };
-      })
+      .map(from => ({ from, text: read(eventAt(film, from)) }))
       .filter((it, nth, all) => it.text !== all[nth - 1]?.text)
       .map((it, nth, all) => ({ ...it, to: all[nth + 1]?.from ?? Infinity }))
       .filter(({ text }) => text);
@@ -152,19 +168,13 @@ function bands(film, spec) {
     const keys = new Set(parts[node]?.events.flatMap(event => [...table(node, event).keys()]));
     return [...keys].map(key => ({
       title: lesson.say(`${name} ${key}`) ?? lesson.words(key),
-      spans: spans(node, event => cell(node, event, key)),
+      spans: spans(node, event => keyState(node, event, key)),
     }));
   }
   return Array.from({ length: states.nodes }, (_, node) => ({
     title: nameOf(film, node),
     node,
-    spans: spans(node, event =>
-      name === 'role'
-        ? lesson.words(status(film, node, event).role)
-        : sign
-          ? cell(node, event, other)
-          : linesOf(film, node, event, [name]).join(', '),
-    ),
+    spans: spans(node, event => nodeState(node, event)),
   })).filter(({ node, spans: own }) => name === 'role' || own.length || parts[node]?.events.length);
 }
 
