@@ -25,7 +25,6 @@ pub(crate) fn play(setup: &Setup) -> Result<Value, String> {
     let mut report = report(&run)?;
     if report["won"] == false {
         let remedy = remedy::find(&run)?;
-        // What has saved the day is better reading than what explains it.
         if let Some(remedy) = &remedy {
             report["failure"]["lessons"] = json!(remedy.lessons);
         }
@@ -66,6 +65,7 @@ fn report(run: &Run<'_>) -> Result<Value, String> {
     let par_parts = catalog::par(setup.level)?;
     let mut parts = pricing::moving_parts(setup);
     let is_simple = parts.len() <= par_parts.len();
+    let missing_parts = Vec::from_iter(par_parts.iter().filter(|part| !parts.contains(part)));
     parts.retain(|part| !par_parts.contains(part));
     Ok(json!({
         "board": board::describe(setup),
@@ -73,6 +73,7 @@ fn report(run: &Run<'_>) -> Result<Value, String> {
         "won": failure.is_none(),
         "isSimple": is_simple,
         "spareParts": parts,
+        "missingParts": missing_parts,
         "goals": goals,
         "failure": failure,
         "scale": setup.scale(),

@@ -18,6 +18,9 @@ import { PRIMARY, actions, button, check, heading, help, pairs, stars } from './
  * @import { Playback } from './playback.js'
  */
 
+const ABOUT_THE_END = 'By the end, crashes or a backlog may have moved the load away from the part '
+  + 'that failed first. A load is the work that arrives, so 1,000% is ten times what a part can do.';
+
 const ENDINGS = {
   ok: 'It finished in',
   slow: 'It took',
@@ -44,6 +47,7 @@ export function resultPanel(game, playback) {
     hasRecoveryTime && help('Slow and failed requests don’t count while the chart is shaded.'),
     heading('Measurements'),
     pairs(report.measurements),
+    report.failure && help(ABOUT_THE_END),
     actions(
       button('Share', () => shareDialog(game)),
       button('Save to portfolio', () => portfolioDialog(game)),
@@ -53,12 +57,14 @@ export function resultPanel(game, playback) {
 
 /** @param {Game} game @param {Scaling.Failure} failure @param {Playback} playback */
 function loss(game, failure, playback) {
-  const { headline, explanation, machine, request, remedy } = failure;
+  const { headline, explanation, period, machine, request, remedy } = failure;
   return [
     h('div', { className: 'callout lost' },
       game.day && h('p', null, `A bad day: ${game.day.title}`),
       heading(headline),
       h('p', null, marked(explanation)),
+      period && help(`Unless it says otherwise, this is the average ${period}. `,
+        'The picture shows one second at a time.'),
       game.day && !remedy && h('p', null, 'We tried the usual fixes, and none of them was enough.'),
       reading(failure),
       remedy?.isAffordable === false &&
@@ -94,14 +100,22 @@ function tierToChange({ board, controls }, { machine, remedy }) {
 /** @param {Scaling.Failure} failure */
 function reading({ lessons, remedy }) {
   const links = lessons.map((lesson, position) => [position > 0 && ' and ', lessonLink(lesson)]);
-  return h('p', null, remedy ? 'Read what would have saved this day: ' : 'Read: ', links);
+
+  // If the remedy is over budget, the first link is about the cause.
+  const lead = remedy?.isAffordable ? 'Read what would have saved this day: ' : 'Read: ';
+  return h('p', null, lead, links);
 }
 
 /** A page that was saved on its own has no other lessons. @param {Scaling.Lesson} lesson */
 function lessonLink({ title, page, section }) {
-  if (isStandalone()) return `“${title}” in the full guide`;
-  const href = `${tourRoot()}${page}.html#${section}`;
-  return h('a', { href, target: '_blank', className: 'lesson' }, title);
+  const file = `${page}.html`;
+  if (!isStandalone()) {
+    const href = `${tourRoot()}${file}#${section}`;
+    return h('a', { href, target: '_blank', className: 'lesson' }, title);
+  }
+
+  if (file !== document.documentElement.dataset.tour) return `“${title}” in the full guide`;
+  return h('a', { href: `#${section}`, className: 'lesson' }, title);
 }
 
 /** @param {Game} game */
@@ -113,7 +127,7 @@ function win(game) {
     h('div', { className: 'callout good won' },
       h('div', { className: 'split' },
         heading(day ? `You survived: ${day.title}` : 'Your site held up!'),
-        stars(game.stars)),
+        game.earnsStars && stars(game.stars)),
       hasMoreDays && !day && h('p', null, 'That was the peak that you planned for. Not every day is.')),
     actions(
       hasMoreDays && button(label, () => game.faceBadDays(), { ...PRIMARY, 'data-key': 'bad-day' }),

@@ -5,15 +5,21 @@
  * and its number of clicks is that rule's par.
  */
 import { fill, h, set } from '../dom.js';
+import { parseRaftGame } from '../progress/games.js';
 import { Coach } from './coach.js';
 import { onlyWhen, optionalButton, toggle } from './controls.js';
+import { DoneTasks, turnLabel } from './done-tasks.js';
 import { complaint } from './film.js';
 import { Gestures } from './gestures.js';
 import { screen } from './screen.js';
 import { shareLink } from './share.js';
 import { progress } from './solution.js';
 import { Stars } from './stars.js';
+import { store } from './storage.js';
 import { counted, lastMove } from './telling.js';
+import { turnLength } from './turns.js';
+
+/** @import { SavedRaftGame } from '../progress/games.js' */
 
 /** How much help the reader has asked for. */
 const NO_HELP = 0,
@@ -37,6 +43,8 @@ class Challenge {
     this.isGame = this.rules.length > 1;
     this.help = this.isGame ? NO_HELP : STEPS;
     this.stars = new Stars(this.player.piece.id, this.rules);
+    /** A game has stars instead. */
+    this.done = new DoneTasks(this.player.piece.id);
     /** The moves and the missing rules of the link that opened the game. */
     this.shared = { moves: this.player.play.moves.join(), off: this.off };
   }
@@ -77,6 +85,32 @@ class Challenge {
 
   get isOver() {
     return Boolean(this.player.finding) || this.hasWon;
+  }
+
+  /** A mystery round goes on until its rule is named. @returns {SavedRaftGame | undefined} */
+  get unfinished() {
+    const { player, coach, help } = this;
+    const { isSecret, play } = player;
+    const isFinished = this.isOver && !isSecret;
+    if (isFinished || play.moves.length === 0) return undefined;
+
+    const labels = [...coach.gestures.labels].filter(([at]) => play.moves.some(it => it[0] === at));
+    return { moves: play.moves, set: play.set ?? {}, labels, help, isSecret };
+  }
+
+  /** @param {SavedRaftGame} game */
+  async resume({ moves, set: values, labels, help, isSecret }) {
+    const { player, coach } = this;
+    coach.gestures.labels = new Map(labels);
+    player.isSecret = isSecret;
+
+    const [lastMoveAt] = moves[moves.length - 1];
+    const until = lastMoveAt + 2 * turnLength(player.film);
+    await player.change(() => ({ moves, set: values, until }));
+
+    if (player.error) player.isSecret = false;
+    else this.help = Math.min(help, STEPS);
+    player.settle();
   }
 
   /** @type {(nth: number, isOn: boolean) => Promise<void>} */
@@ -141,10 +175,8 @@ class Challenge {
       this.win = { moves: player.play.moves.join(), off };
       const harm = `${complaint(film, finding).replace(/\.$/, '')}.`;
       if (player.isSecret) return ['bad', `${harm} ${this.#askForRule()}`];
-      // The moves of a shared link have no labels, and they earn no stars.
-      if (isGame && this.par && !made.includes('')) {
-        this.stars.earn(off[0], this.score <= this.par && this.help !== STEPS ? 2 : 1);
-      }
+      // The moves of a shared link have no labels, and they earn nothing.
+      if (!made.includes('')) this.#reward();
       const opening = this.guesses.length ? `Yes, it was rule ${off[0] + 1}.` : harm;
       return ['bad', [opening, this.#explanation(), this.#whatNext()].filter(Boolean).join(' ')];
     }
@@ -162,6 +194,12 @@ class Challenge {
     if (task) return ['', this.help === CLUE ? task.text : HOW_TO_PLAY];
     if (isGame && !made.length) return ['', WELCOME];
     return ['', 'Every rule is on. You can stall this cluster, but can you make it lose data?'];
+  }
+
+  #reward() {
+    const { par, score, help, off } = this;
+    if (!this.isGame) this.done.add();
+    else if (par) this.stars.earn(off[0], score <= par && help !== STEPS ? 2 : 1);
   }
 
   #askForRule() {
@@ -203,22 +241,22 @@ const HOW_TO_PLAY =
   'Click a server to crash it, a link to cut it, or a message to drop it. An alarm clock starts ' +
   'an election, and + sends a write.';
 
-/** @type {(player: Player) => HTMLElement} */
-export function challenge(player) {
+/** @type {(player: Player, options: { keepsGame: boolean }) => HTMLElement} */
+export function challenge(player, { keepsGame }) {
   const gestures = new Gestures(player);
   const state = new Challenge(new Coach(gestures, () => picture.picture?.places ?? []));
   // The message comes first, because it decides which targets the picture highlights.
   const text = message(state),
     picture = screen(player, gestures),
     rules = onlyWhen(player, switches(state), () => !player.isSecret);
+  if (keepsGame && state.isGame) void keepGame(state);
+
   return h(
     'div',
     { className: 'frame challenge' },
-    h(
-      'p',
-      { className: 'title' },
-      state.isGame ? [player.piece.title, scoreboard(state)] : `Your turn: ${player.piece.title}`,
-    ),
+    state.isGame
+      ? h('p', { className: 'title' }, player.piece.title, scoreboard(state))
+      : h('p', { className: 'title' }, turnLabel(state.done, player, ':'), ' ', player.piece.title),
     state.isGame && h('p', { className: 'goal' }, player.narration[0]?.text),
     // A game starts with a switch, and an exercise ends with one.
     state.isGame ? [rules, text, picture] : [text, picture, rules],
@@ -226,6 +264,24 @@ export function challenge(player) {
       onlyWhen(player, suspects(state), () => player.isSecret && Boolean(player.finding)),
     h('div', { className: 'bar' }, buttons(state)),
   );
+}
+
+/** Resumes the saved game, and then saves each change. @param {Challenge} state */
+async function keepGame(state) {
+  const { player, coach } = state;
+  const key = `game/${player.piece.id}`;
+  const serialize = () => JSON.stringify(state.unfinished) ?? '';
+
+  const game = parseRaftGame(store.get(key));
+  if (game) await state.resume(game);
+
+  // Only a change on this page is saved, so an idle tab doesn't undo the moves of another.
+  let saved = store.get(key);
+  player.listeners.push(() => {
+    if (player.waiting || coach.gestures.pending || serialize() === saved) return;
+    saved = serialize();
+    store.set(key, saved);
+  });
 }
 
 /** @type {(state: Challenge) => HTMLElement} */

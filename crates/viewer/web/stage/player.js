@@ -168,7 +168,9 @@ export class Player {
   }
 
   get canMove() {
-    return Boolean(this.engine) && this.time < (this.film.header.calm_from ?? Infinity);
+    const { header, lesson } = this.film;
+    if (!this.engine || lesson.isReadOnly) return false;
+    return this.time < (header.calm_from ?? Infinity);
   }
 
   /** The turn being played, and the time of the move after it. */
@@ -363,6 +365,8 @@ export class Player {
   }
 
   async reset() {
+    // A mark that outlived the change could meet the goal of the next task.
+    this.marks.clear();
     await this.change(
       () => ({
         moves: [],
@@ -373,7 +377,6 @@ export class Player {
       this.piece.plant,
     );
     this.view = '';
-    this.marks.clear();
     this.seek(0);
   }
 

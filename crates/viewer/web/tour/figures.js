@@ -50,15 +50,15 @@ function create(name, placeholder, options) {
   // A recording or a chat is stored inside its picture.
   const picture = placeholder.querySelector('img')?.src ?? '';
   if (name.startsWith('widgets/')) return mountWidget(name.slice('widgets/'.length), options);
-  if (name.startsWith('chat/')) return chatFigure(picture, options);
-  if (name.startsWith('recorded-')) return recorded(picture, options);
+  if (name.startsWith('chat/')) return chatFigure(name, picture, options);
+  if (name.startsWith('recorded-')) return recorded(name, picture, options);
   return simulated(name, options);
 }
 
 /** @param {string} name @param {Options} options */
 async function simulated(name, { autoplay }) {
   const player = await Player.open(engine(), new URLSearchParams({ piece: `figure/${name}` }));
-  const element = stage(player);
+  const element = stage(player, { keepsGame: true });
   if (!autoplay) return element;
   whenVisible(element, '0px', () => {
     if (!player.step && !player.isOwn) player.autoplay();

@@ -1,6 +1,7 @@
 /** Steal a coin: the game's switches, messages and stars. */
 import { fill, h } from '../../dom.js';
-import { Status, button, card, goal, redraw, row, toggle } from '../frame.js';
+import { Status, button, card, redraw, row, toggle } from '../frame.js';
+import { Goal } from '../goal.js';
 import { introduce } from '../intro.js';
 import { drawChains } from './chains.js';
 import { DEFENCES, RACE, findRemedy } from './defences.js';
@@ -8,7 +9,9 @@ import { describeEarlierWin, describeFinalWin, drawEnding } from './ending.js';
 import { DEFAULT_LUCK, Game } from './game.js';
 import { HISTORY, describeRace, describeTimeout, formatOdds, isHopeless } from './narration.js';
 import { drawNodes } from './nodes.js';
-import { earnStars, saveRules, saveWin, savedRules, starsOf, winningShare } from './progress.js';
+import {
+  earnStars, forgetGame, saveGame, saveRules, saveWin, savedGame, savedRules, starsOf, winningShare,
+} from './progress.js';
 import { assessRace } from './race.js';
 import { drawWallets } from './wallets.js';
 
@@ -25,10 +28,12 @@ const SCENE_MS = 2100;
 
 /** @param {Options} options */
 export async function mount({ autoplay }) {
-  const settings = { rules: savedRules(), ...DEFAULT_LUCK };
-  const figure = new Figure(await Game.play(settings));
-  await figure.show();
-  if (autoplay) {
+  const { share, seed, moves } = savedGame() ?? { ...DEFAULT_LUCK, moves: [] };
+  const settings = { rules: savedRules(), share, seed };
+  const figure = new Figure(await Game.play(settings, moves));
+  await figure.show(figure.game.outcomes.at(-1));
+
+  if (autoplay && moves.length === 0) {
     const scenes = await Promise.all(HISTORY.map((_, index) => Game.begin(settings, index + 1)));
     introduce(figure.element, showHistory(figure, scenes));
   }
@@ -49,6 +54,7 @@ function* showHistory(figure, scenes) {
 }
 
 class Figure {
+  goal = new Goal('coin', 'Your goal: take a coin that isn’t yours, or get a bike for free.');
   status = new Status();
   switches = h('div', { className: 'switches' });
   wallets = h('div', null);
@@ -57,7 +63,7 @@ class Figure {
   ending = h('div', { className: 'ending' });
   controls = row();
   element = card('coin', 'Steal a coin',
-    goal('Your goal: take a coin that isn’t yours, or get a bike for free.'),
+    this.goal,
     this.switches, this.status.element, this.wallets, this.nodes, this.chains, this.ending,
     this.controls);
   queue = Promise.resolve();
@@ -125,6 +131,11 @@ class Figure {
   /** @param {Outcome} [outcome] */
   async show(outcome, isReplay = false) {
     const { game, status } = this;
+    // After a replay that stops the theft, the next visit starts with the next challenge.
+    const isOver = game.isWon || game.isOutOfTime || isReplay;
+    if (isOver || game.moves.length === 0) forgetGame();
+    else saveGame(game);
+
     if (game.isWon) await this.showWin();
     else if (game.isOutOfTime) {
       status.show([h('b', null, 'Out of time. '), describeTimeout(game)], 'good');
@@ -164,6 +175,7 @@ class Figure {
   async showWin() {
     if (this.isComplete) {
       saveWin(this.game.settings.share);
+      this.goal.meet();
       this.status.show([h('b', null, 'Stolen! '), describeFinalWin(this.game)], 'bad');
       return;
     }
