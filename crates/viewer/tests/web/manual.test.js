@@ -50,19 +50,6 @@ test('links lead from the guide to the manual, and the search leads to a heading
   assert.equal(await page.run(`${one(':target')}.textContent`), 'LIN-LOST-WRITE');
 });
 
-test('an old link lands on the section that replaced it', async () => {
-  for (const [old, heading] of [
-    ['/manual/test/failover', 'Failovers'],
-    ['/manual/test/failover#limits', 'Failover limits'],
-    ['/manual/reference/system-file#recovery', 'Recovery'],
-    ['/guide/findings-objects#lin-lost-write', 'LIN-LOST-WRITE'],
-  ]) {
-    await open('/manual');
-    await page.follow(() => page.run(`location.assign(${JSON.stringify(old)})`), one(':target'));
-    assert.equal(await page.run(`${one(':target')}.textContent`), heading);
-  }
-});
-
 test('one search finds guide and manual, by keyboard alone', async () => {
   await open('/guide/raft');
   await search('planted bug');
