@@ -39,7 +39,7 @@ const KILLS: &str = "--node-count 3 --time-limit 3 --nemesis kill --nemesis-inte
 fn only_a_disk_helps_if_all_nodes_are_killed() {
     let options = format!("{KILLS} --nemesis-targets all");
     let told = set(&options, "forgets");
-    told.check(1, &["SET-LOST", "took effect: kill", "all 3 at once"]);
+    told.check(1, &["SET-LOST", "took effect: crash", "all 3 at once"]);
     set(&options, "none").check(0, &["hit n0 n1 n2, all 3 at once"]);
 }
 

@@ -70,10 +70,7 @@ export class Progress {
     const own = [this.best(index).code, ...this.get(level, 'before-solution').split(' ')];
     const [solution] = level.solutions;
     const changes = Object.entries(solution).filter(([id, value]) => design[id] !== value);
-
-    // The first level has so few controls that almost every design is close to its solution.
-    const changesMax = index === 0 ? 0 : COPY_CHANGES_MAX;
-    return changes.length <= changesMax && !own.includes(code);
+    return changes.length <= COPY_CHANGES_MAX && !own.includes(code);
   }
 
   /** @type {(index: number, code: string, stars: number) => void} */
