@@ -99,7 +99,7 @@ impl Mail {
         Self { envelope, subject, headers, body }
     }
 
-    /// The values of `header.NAME` or of one of [`Mail::FIELDS`].
+    /// The values of `header.NAME` or of one of `Mail::FIELDS`.
     pub fn field(&self, name: &str) -> Vec<&str> {
         match name {
             "to" => self.envelope.to.iter().map(String::as_str).collect(),

@@ -34,6 +34,10 @@ pub(super) struct Input<'a> {
 }
 
 impl<'a> Input<'a> {
+    #[cfg_attr(
+        not(feature = "line-editor"),
+        expect(clippy::unnecessary_wraps, reason = "only the line editor can fail")
+    )]
     pub(super) fn new(history: &[String], stop: &'a AtomicBool) -> Result<Self> {
         let is_terminal = io::stdin().is_terminal()
             && io::stdout().is_terminal()
