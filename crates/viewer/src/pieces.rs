@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde::Serialize;
 use serde_json::{Value, json};
+use splitbrain_builder::Node;
 use splitbrain_explore::Scenario;
 use splitbrain_runner::stage::Script;
 
@@ -23,8 +24,8 @@ pub struct Piece {
     pub title: String,
     /// Its node, without a planted bug.
     pub node: String,
-    /// The copies of the node that the reader can choose, each with its summary.
-    pub bugs: Vec<(String, String)>,
+    /// The copies of the node that the reader can choose, each with its summary and its diff.
+    pub bugs: Vec<(String, String, Diff)>,
     /// The copy with which the piece begins.
     pub plant: Option<String>,
     /// The texts with which the run begins: see [`splitbrain_runner::stage`].
@@ -33,6 +34,15 @@ pub struct Piece {
     pub is_model: bool,
     /// Whether the node is the learner's.
     pub is_exercise: bool,
+}
+
+/// The lines that a planted bug changes.
+#[derive(Clone, Debug, Serialize)]
+pub struct Diff {
+    /// The name of the file that it changes.
+    pub file: String,
+    /// The lines of each hunk, with their signs: a space, `-` or `+`.
+    pub hunks: Vec<Vec<(char, String)>>,
 }
 
 /// The ids of all figures and demos, such as `figure/raft-election`.
@@ -106,14 +116,14 @@ impl Piece {
     /// # Errors
     /// When the piece does not offer the copy.
     pub fn order(&self, bug: Option<&str>, play: &Value) -> Result<Value> {
-        let is_offered = |bug: &str| self.bugs.iter().any(|(known, _)| known == bug);
+        let is_offered = |bug: &str| self.bugs.iter().any(|(known, ..)| known == bug);
         ensure!(bug.is_none_or(is_offered), "this bug cannot be planted here");
         Ok(json!({ "node": bug.unwrap_or(&self.node), "source": self.source, "play": play }))
     }
 
     /// The name of the WebAssembly module for its node and for each of its bugs.
     pub fn modules(&self) -> Value {
-        let nodes = self.bugs.iter().map(|(bug, _)| bug).chain([&self.node]);
+        let nodes = self.bugs.iter().map(|(bug, ..)| bug).chain([&self.node]);
         nodes.map(|node| (node.clone(), json!(MODULE))).collect()
     }
 
@@ -146,15 +156,22 @@ impl Piece {
 
     fn offer(&mut self, bug: &str) -> Result<()> {
         let copy = splitbrain_builder::find(bug)?.with_context(|| format!("no node {bug:?}"))?;
-        if copy.original == self.node && !self.bugs.iter().any(|(known, _)| known == bug) {
-            self.bugs.push((copy.name, copy.summary));
+        if copy.original == self.node && !self.bugs.iter().any(|(known, ..)| known == bug) {
+            self.bugs.extend(as_bug(copy));
         }
         Ok(())
     }
 
     fn with_all_bugs(self) -> Result<Self> {
         let all = splitbrain_builder::all()?.into_iter();
-        let copies = all.filter(|copy| copy.patch.is_some() && copy.original == self.node);
-        Ok(Self { bugs: copies.map(|copy| (copy.name, copy.summary)).collect(), ..self })
+        let copies = all.filter(|copy| copy.original == self.node);
+        Ok(Self { bugs: copies.filter_map(as_bug).collect(), ..self })
     }
+}
+
+/// The entry of [`Piece::bugs`] for a node, if it has a patch.
+fn as_bug(node: Node) -> Option<(String, String, Diff)> {
+    let patch = node.patch?;
+    let diff = Diff { hunks: patch.hunks(), file: patch.file };
+    Some((node.name, node.summary, diff))
 }

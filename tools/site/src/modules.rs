@@ -87,7 +87,7 @@ fn packages(pieces: &[Piece]) -> Result<Vec<Package>> {
         let has_scenario = pieces.iter().any(|piece| piece.source.get("scenario").is_some());
         let engine = if has_scenario { "explored" } else { "simulated" };
         let offered = pieces.iter().flat_map(|piece| &piece.bugs);
-        let bugs: BTreeSet<&str> = offered.map(|(bug, _)| bug.as_str()).collect();
+        let bugs: BTreeSet<&str> = offered.map(|(bug, ..)| bug.as_str()).collect();
         packages.extend(packages_of_node(name, &bugs, engine)?);
     }
     Ok(packages)

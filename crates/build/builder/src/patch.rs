@@ -23,11 +23,10 @@ pub struct Patch {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Hunk {
+    /// Each line with its sign: a space, `-` or `+`.
+    lines: Vec<(char, String)>,
     old: Vec<String>,
     new: Vec<String>,
-    /// The numbers of removed and of added lines.
-    removed: usize,
-    added: usize,
 }
 
 impl Patch {
@@ -72,7 +71,7 @@ impl Patch {
         if self.file.is_empty() {
             return Err("missing `--- file` line".into());
         }
-        let changed: usize = self.hunks.iter().map(|hunk| hunk.removed.max(hunk.added)).sum();
+        let changed: usize = self.hunks.iter().map(Hunk::changed_lines).sum();
         if changed == 0 || changed > lines_max {
             return Err(format!("{changed} changed lines; expected 1 to {lines_max}"));
         }
@@ -87,6 +86,11 @@ impl Patch {
             (Some(_), _) => Err(format!("the header `# {key}:` is empty or appears twice")),
             (None, _) => Err(format!("the header `# {key}: ...` is missing")),
         }
+    }
+
+    /// The lines of each hunk, with their signs: a space, `-` or `+`.
+    pub fn hunks(&self) -> Vec<Vec<(char, String)>> {
+        self.hunks.iter().map(|hunk| hunk.lines.clone()).collect()
     }
 
     /// The text with every hunk applied.
@@ -113,13 +117,18 @@ impl Hunk {
         }
         if sign != '+' {
             self.old.push(rest.into());
-            self.removed += usize::from(sign == '-');
         }
         if sign != '-' {
             self.new.push(rest.into());
-            self.added += usize::from(sign == '+');
         }
+        self.lines.push((sign, rest.into()));
         Ok(())
+    }
+
+    /// A replaced line counts once.
+    fn changed_lines(&self) -> usize {
+        let count = |wanted| self.lines.iter().filter(|(sign, _)| *sign == wanted).count();
+        count('-').max(count('+'))
     }
 
     /// The index in `lines` at which the old lines begin.
@@ -168,6 +177,15 @@ mod tests {
         let patch = patch("@@\n-one\n").unwrap();
         assert_eq!((patch.file.as_str(), patch.header("mistake")), ("a/b.rs", Ok("m: n")));
         assert!(patch.header("source").unwrap_err().contains("missing"));
+    }
+
+    #[test]
+    fn hunks_keep_their_lines_in_order() {
+        let hunks = patch("@@\n-one\n+  1\n\n@@\n two\n-four\n").unwrap().hunks();
+        let line = |sign, text: &str| (sign, text.to_owned());
+
+        assert_eq!(hunks[0], [line('-', "one"), line('+', "  1"), line(' ', "")]);
+        assert_eq!(hunks[1..], [[line(' ', "two"), line('-', "four")]]);
     }
 
     #[test]
