@@ -1,8 +1,9 @@
 /** `node chat-still.js SCRIPT` prints a chat figure's static image, with its script embedded. */
 import { readFileSync } from 'node:fs';
-import { COLOURS, layOut } from '../../web/chat/picture.js';
+import { layOut } from '../../web/chat/picture.js';
 import { play, readScript } from '../../web/chat/script.js';
 import { Sheet } from '../../web/sheet.js';
+import { coloursOf } from '../../web/stage/views/chat-marks.js';
 import { themed } from './themed.js';
 
 const text = readFileSync(process.argv[2], 'utf8');
@@ -11,7 +12,7 @@ const { title, orders, tasks: [{ start, clicks }] } = readScript(text);
 const chat = play(orders.length > 1 ? start : [...start, ...clicks]);
 const { picture, bubbles } = layOut(chat, orders[0], 720), sheet = new Sheet();
 for (const { post, state, stamp, x, y, w, h } of bubbles) {
-  const [line, fill] = COLOURS[post.id];
+  const [line, fill] = coloursOf(post.id);
   const style = {
     flying: { fill, stroke: line, dash: [5, 4], r: h / 2 },
     shown: { fill },

@@ -203,7 +203,7 @@ test('any run can be drawn in each view that fits it', async () => {
       drawn.add(view);
     }
   }
-  assert.ok(drawn.size === 13, [...drawn].join());
+  assert.ok(drawn.size === 14, [...drawn].join());
 });
 
 /** The simulated figures. Call `load` first, unless the page is the playground. */

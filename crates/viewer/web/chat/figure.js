@@ -4,10 +4,11 @@ import { fill, h } from '../dom.js';
 import { DoneTasks } from '../stage/done-tasks.js';
 import { drawing } from '../stage/drawing.js';
 import { outcome, prediction } from '../stage/questions.js';
+import { coloursOf } from '../stage/views/chat-marks.js';
 import { introduce } from './introduction.js';
 import { SERVERS } from './model.js';
 import { observe } from './observations.js';
-import { COLOURS, arithmetic, layOut } from './picture.js';
+import { arithmetic, layOut } from './picture.js';
 import { play, readScript } from './script.js';
 
 /**
@@ -157,7 +158,7 @@ function picture(progress) {
 function showBubble(button, { post, server, state, stamp, origin, ...box }) {
   const isFlying = state === 'flying',
     city = SERVERS[server],
-    [line, background] = COLOURS[post.id];
+    [line, background] = coloursOf(post.id);
   fill(button, post.text, stamp && [' ', h('small', null, stamp)]);
   Object.assign(button, {
     className: `bubble ${state}`,

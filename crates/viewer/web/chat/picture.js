@@ -3,7 +3,17 @@
  * it, then its chat window. Messages are returned separately, so the page can make them buttons.
  */
 import { Sheet } from '../sheet.js';
-import { arrow, through } from '../stage/views/marks.js';
+import {
+  WINDOW_HEADER,
+  WINDOW_ROW,
+  coloursOf,
+  drawArrival,
+  drawColumn,
+  drawPost,
+  drawTrail,
+  route,
+  windowWidth,
+} from '../stage/views/chat-marks.js';
 import { textWidth } from '../text.js';
 import { MAX_POSTS, SERVERS, SKEW } from './model.js';
 import { observe } from './observations.js';
@@ -15,14 +25,10 @@ import { observe } from './observations.js';
  * A flying bubble's `origin` is its position when it is centred on the event that posted it.
  */
 
-/** The line and fill colours of each post. */
-export const COLOURS = [['blue', 'band-0'], ['green', 'band-2'], ['plum', 'band-3'], ['amber', 'band-1']];
 const FIRST_EVENT = 38,
   LAST_EVENT = 186,
   WINDOW_TOP = 296,
-  HEADER = 28,
-  ROW = 33,
-  HEIGHT = WINDOW_TOP + HEADER + MAX_POSTS * ROW + 4;
+  HEIGHT = WINDOW_TOP + WINDOW_HEADER + MAX_POSTS * WINDOW_ROW + 4;
 
 /** @type {Record<Order, (clock: Pick<Post, 'minute' | 'lamport' | 'vector'>) => string>} */
 const STAMPS = {
@@ -43,18 +49,13 @@ export const arithmetic = ({ isArrival, previous, post, lamport }) =>
 export function layOut(chat, order, width, showsArithmetic = true) {
   const sheet = new Sheet(),
     column = width / SERVERS.length,
-    w = Math.min(column - 4, 210);
+    w = windowWidth(column);
   const bubbles = SERVERS.flatMap((city, server) => {
     const x = (server + 0.5) * column,
       left = x - w / 2,
       now = STAMPS[order]({ ...chat.clocks[server], minute: chat.posts.length + SKEW[server] });
     sheet.text('text', x, 10, city, { size: 14, bold: true, anchor: 'middle' });
-    sheet.lines('back', [x, 22, x, WINDOW_TOP], { stroke: 'rule', width: 2 });
-    const frame = { fill: 'panel', stroke: 'edge', r: 10 };
-    sheet.rect('back', left, WINDOW_TOP, w, HEIGHT - WINDOW_TOP - 1, frame);
-    sheet.text('text', left + 7, WINDOW_TOP + 14, city, { bold: true });
-    const clock = now && w > 160 ? `clock: ${now}` : now;
-    sheet.text('text', left + w - 7, WINDOW_TOP + 14, clock, { anchor: 'end' });
+    drawColumn(sheet, city, now, { x, w, start: 22, top: WINDOW_TOP, bottom: HEIGHT });
     return bubblesOf(chat, order, server, left + 3, w - 6);
   });
   drawTimelines(sheet, chat, order, width, bubbles, showsArithmetic);
@@ -86,9 +87,9 @@ function bubblesOf(chat, order, server, x, w) {
     state: held.includes(post) ? 'held' : wrong.includes(post) ? 'wrong' : 'shown',
     stamp: held.includes(post) ? 'held' : STAMPS[order](post),
     x,
-    y: WINDOW_TOP + HEADER + nth * ROW,
+    y: WINDOW_TOP + WINDOW_HEADER + nth * WINDOW_ROW,
     w,
-    h: ROW - 3,
+    h: WINDOW_ROW - 3,
   }));
   return [...above, ...inside];
 }
@@ -123,41 +124,18 @@ function drawTimelines(sheet, { events }, order, width, bubbles, showsArithmetic
     const { post, x, y, w, h } = bubble;
     const [postX, postY] = origin(post);
     bubble.origin = [postX - w / 2, postY - h / 2];
-    const style = { stroke: COLOURS[post.id][0], width: 1.5, dash: [3, 5] };
-    sheet.lines('lines', through(route(origin(post), [x + w / 2, y], places)), style);
+    drawTrail(sheet, route(origin(post), [x + w / 2, y], places), coloursOf(post.id));
   }
   events.forEach(({ post, isArrival, lamport }, nth) => {
     const [x, y] = places[nth],
-      [stroke, fill] = COLOURS[post.id],
-      number = order === 'lamport' ? `${lamport}` : '',
-      text = isArrival ? number : `${post.text} ${STAMPS[order](post)}`.trim(),
-      half = isArrival ? (number ? r : 6) : textWidth(text) / 2 + 7;
-    if (isArrival) {
-      const points = route(origin(post), [x, y], places),
-        outside = points.filter(it => Math.hypot(it[0] - x, it[1] - y) > half);
-      arrow(sheet, through(outside), { stroke, width: 2 });
-      sheet.disc('text', x, y, half, { fill: 'page', stroke, width: 2 });
-    } else {
-      sheet.rect('text', x - half, y - r, half * 2, r * 2, { fill, stroke, width: 1.5, r });
-    }
-    sheet.text('text', x, y, text, { anchor: 'middle' });
+      colours = coloursOf(post.id),
+      number = order === 'lamport' ? `${lamport}` : '';
+    if (isArrival) drawArrival(sheet, route(origin(post), [x, y], places), number, colours, r);
+    else drawPost(sheet, [x, y], `${post.text} ${STAMPS[order](post)}`.trim(), colours, r);
+
     const hasCallout = showsArithmetic && number && nth === events.length - 1;
     if (hasCallout) callout(sheet, arithmetic(events[nth]), x, y, width);
   });
-}
-
-/**
- * The points along a message's path. It bends around the events on any timeline that it crosses.
- * @type {(from: number[], to: number[], events: number[][]) => number[][]}
- */
-function route([x0, y0], [x1, y1], events) {
-  const crossed = events.filter(([x]) => Math.abs((x - x0) / (x1 - x0) - 0.5) < 0.2);
-  /** @type {(bend: number, t: number) => number} */
-  const height = (bend, t) => y0 + (y1 - y0) * (t + bend * t * (1 - t));
-  /** @type {(bend: number) => number} */
-  const clearance = bend => Math.min(36, ...crossed.map(([, y]) => Math.abs(y - height(bend, 0.5))));
-  const bend = [0, 0.5, 1, -0.5, -1].reduce((a, b) => (clearance(b) > clearance(a) ? b : a));
-  return Array.from({ length: 61 }, (_, nth) => [x0 + ((x1 - x0) * nth) / 60, height(bend, nth / 60)]);
 }
 
 /** @type {(sheet: Sheet, text: string, x: number, y: number, width: number) => void} */
