@@ -87,6 +87,13 @@ export class Reader {
     return this.verdict();
   }
 
+  /** Answers the question about next year's cores, and returns the verdict. */
+  async plan(cores) {
+    await this.type('.plan input', cores);
+    await this.press('Check', '.plan');
+    return this.verdict();
+  }
+
   async verdict() {
     await this.page.until(`${GAME}?.matches('.has-report')`);
     return this.page.run(`${part('.spoken')}.textContent`);

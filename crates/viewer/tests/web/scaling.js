@@ -18,6 +18,8 @@ const DEVICES = [
 
 const model = loadModel(), catalog = await model.catalog(), { levels } = catalog, [first] = levels;
 const winning = (await model.describe(first.id, first.solutions[0])).code;
+/** The levels that size alone can survive, with the cores for three times their users. */
+const PLANS = { launch: '2.6 * 3 / 70%', servers: '45' };
 const downloads = mkdtempSync(join(tmpdir(), 'splitbrain-scaling-'));
 after(() => rmSync(downloads, { recursive: true }));
 
@@ -86,7 +88,8 @@ for (const device of DEVICES) describe(device.name, () => {
       await checkOnScreen('.board', '.panel', '.run');
       assert.equal(await reader.run(), 'Won with 2 of 3 stars', id);
       await checkOnScreen('.board', '.timeline', '.won');
-      assert.equal(await reader.faceBadDays(), 'Survived with 3 of 3 stars', id);
+      assert.equal(await reader.faceBadDays(), `Survived with ${PLANS[id] ? 2 : 3} of 3 stars`, id);
+      if (PLANS[id]) assert.equal(await reader.plan(PLANS[id]), 'Survived with 3 of 3 stars', id);
       const next = levels[index + 1];
       if (!next) break;
       await reader.press(next.open ? 'Next problem' : 'Next level');
@@ -121,7 +124,35 @@ for (const device of DEVICES) describe(device.name, () => {
     await checkAccessibility();
     await reader.build(first.id, first.solutions[0]);
     await reader.run();
-    assert.equal(await reader.faceBadDays(), 'Survived with 3 of 3 stars');
+    assert.equal(await reader.faceBadDays(), 'Survived with 2 of 3 stars');
+  });
+
+  it('gives the third star for a calculation, and not for enlarging alone', async () => {
+    const earned = () => page.run(`${part('.levels')}.querySelectorAll('.earned').length`);
+    const survive = async () => {
+      await reader.build(first.id, { cores: 8 });
+      await reader.run();
+      return reader.faceBadDays();
+    };
+
+    assert.equal(await survive(), 'Survived with 2 of 3 stars');
+    await checkOnScreen('.plan input');
+
+    // Today's size, the next size up, a plan without headroom, and no number.
+    for (const wrong of ['8', '16', '2.6 * 3', 'many']) {
+      assert.equal(await reader.plan(wrong), 'Survived with 2 of 3 stars', wrong);
+    }
+    assert.equal(await earned(), 2);
+    await checkAccessibility();
+
+    assert.equal(await reader.plan('12 cores'), 'Survived with 3 of 3 stars');
+    await reload();
+    assert.equal(await earned(), 3);
+
+    // Stars from a version that asked for no plan are as good as one.
+    await page.run(`localStorage.removeItem('splitbrain-scaling/${first.id}/plan')`);
+    await reload();
+    assert.equal(await survive(), 'Survived with 3 of 3 stars');
   });
 
   it('explains a loss, gives hints and clears the result after a change', async () => {

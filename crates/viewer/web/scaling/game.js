@@ -1,5 +1,6 @@
 /** The state of the game, and everything that the reader can do to it. */
 import { refusal } from '../api.js';
+import { asksForPlan } from './capacity-plan.js';
 import { judgePrediction } from './prediction.js';
 import { Progress } from './progress.js';
 import { chosenIndex, controlsOf } from './tiers.js';
@@ -86,9 +87,24 @@ export class Game {
     return !this.isBorrowed && !this.progress.copiesSolution(this.index, this.board);
   }
 
+  /** Whether the last star still needs the calculation in capacity-plan.js. */
+  get lacksPlan() {
+    return this.earnsStars && asksForPlan(this.level) && !this.progress.hasPlan(this.index);
+  }
+
   get stars() {
-    if (!this.win) return 0;
-    return 1 + Number(this.win.isSimple) + Number(this.hasSurvived);
+    return this.win ? this.starsFor(this.win, this.hasSurvived) : 0;
+  }
+
+  /** @type {(win: { isSimple: boolean }, hasSurvived: boolean) => number} */
+  starsFor({ isSimple }, hasSurvived) {
+    return 1 + Number(isSimple) + Number(hasSurvived && !this.lacksPlan);
+  }
+
+  acceptPlan() {
+    this.progress.addPlan(this.level);
+    this.progress.addWin(this.index, this.board.code, this.stars);
+    this.update();
   }
 
   /** @param {Partial<Game>} [changes] */

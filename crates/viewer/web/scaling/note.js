@@ -15,7 +15,8 @@ export const settings = (controls, { design, disabled }) =>
  */
 export function designNote(game, assessment, reasoning) {
   const { catalog, level, controls } = game;
-  const { board, failure, stars, measurements, badDays } = assessment;
+  const { board, failure, measurements, badDays } = assessment;
+  const stars = game.starsFor(assessment, badDays.every(({ won }) => won));
   const days = badDays.map((report, position) =>
     [level.badDays[position].title, report.failure?.headline ?? 'Survived']);
   const blocks = [

@@ -17,10 +17,13 @@ export function duration(micros) {
   return `${+(micros / 1000).toFixed(micros < 100 ? 2 : micros < 10_000 ? 1 : 0)} ms`;
 }
 
+/** @type {(guess: number, answer: number) => boolean} */
+export const isSpotOn = (guess, answer) => Math.max(guess / answer, answer / guess) <= 1.2;
+
 /** @type {(guess: number, answer: number) => { isClose: boolean, text: string }} */
 export function grade(guess, answer) {
   const factor = Math.max(guess / answer, answer / guess);
-  if (factor <= 1.2) return { isClose: true, text: 'Spot on.' };
+  if (isSpotOn(guess, answer)) return { isClose: true, text: 'Spot on.' };
   if (factor <= 2) return { isClose: true, text: 'Close: within a factor of two.' };
   const times = count(+factor.toPrecision(2));
   return { isClose: false, text: `About ${times} times too ${guess > answer ? 'high' : 'low'}.` };

@@ -73,6 +73,16 @@ export class Progress {
     return changes.length <= COPY_CHANGES_MAX && !own.includes(code);
   }
 
+  /** Three stars from before the plan was asked for count too. @param {number} index */
+  hasPlan(index) {
+    return Boolean(this.get(this.levels[index], 'plan')) || this.stars.of(index) === 3;
+  }
+
+  /** @param {Scaling.Level} level */
+  addPlan(level) {
+    this.set(level, 'plan', 'yes');
+  }
+
   /** @type {(index: number, code: string, stars: number) => void} */
   addWin(index, code, stars) {
     if (stars >= this.best(index).stars) this.set(this.levels[index], 'best', `${stars} ${code}`);

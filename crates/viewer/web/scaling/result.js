@@ -4,6 +4,7 @@ import { tourRoot } from '../site/assets.js';
 import { isStandalone } from '../site/save.js';
 import { marked } from '../stage/questions.js';
 import { borrowedNote } from './borrowed.js';
+import { planForm } from './capacity-plan.js';
 import { hints } from './hints.js';
 import { duration } from './numbers.js';
 import { predictionResult } from './predict.js';
@@ -122,6 +123,7 @@ function lessonLink({ title, page, section }) {
 function win(game) {
   const { day, level, remainingDays } = game;
   const hasMoreDays = remainingDays.length > 0;
+  const awaitsPlan = game.hasSurvived && game.lacksPlan;
   const label = game.days.size > 0 ? 'Next bad day' : 'Face a bad day';
   return [
     h('div', { className: 'callout good won' },
@@ -129,9 +131,10 @@ function win(game) {
         heading(day ? `You survived: ${day.title}` : 'Your site held up!'),
         game.earnsStars && stars(game.stars)),
       hasMoreDays && !day && h('p', null, 'That was the peak that you planned for. Not every day is.')),
+    awaitsPlan && planForm(game),
     actions(
       hasMoreDays && button(label, () => game.faceBadDays(), { ...PRIMARY, 'data-key': 'bad-day' }),
-      nextLevel(game, hasMoreDays ? {} : PRIMARY),
+      nextLevel(game, hasMoreDays || awaitsPlan ? {} : PRIMARY),
     ),
     scorecard(game),
     h('p', null, marked(level.lesson)),

@@ -1,6 +1,7 @@
 /** Lists the three stars of a winning design, and how it did on each bad day. */
 import { h } from '../dom.js';
 import { plural } from '../words.js';
+import { asksForPlan } from './capacity-plan.js';
 import { button, check, heading } from './widgets.js';
 
 /** @import { Game } from './game.js' */
@@ -14,13 +15,14 @@ export function scorecard(game) {
     ? `${parts}.`
     : `${parts}, and we need ${level.par.parts}. ${differences(win)}`;
   const hasLostDay = [...days.values()].some(({ won }) => !won);
-  const survival = game.hasSurvived || (hasLostDay ? false : null);
+  const survival = (game.hasSurvived && !game.lacksPlan) || (hasLostDay ? false : null);
+  const lastStar = `Survive every bad day${asksForPlan(level) ? ', then plan ahead' : ''}`;
   return [
     heading('Stars'),
     h('ul', { className: 'checks scorecard' },
       check(true, resultLink(game, null, 'Handle the usual peak'), ''),
       check(win.isSimple, 'Keep it simple', simplicity),
-      check(survival, 'Survive every bad day',
+      check(survival, lastStar,
         h('ul', null, level.badDays.map(day => badDay(game, day))))),
   ];
 }
