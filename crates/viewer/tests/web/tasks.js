@@ -11,10 +11,10 @@ const inPage = ({ page, stage }, expression) =>
   page.run(`Promise.all(['solution', 'moves'].map(it => import('./web/stage/' + it + '.js')))
     .then(([{ solution, toolFor }, { tools }], { player } = ${stage}) => ${expression})`);
 
-/** Rejects an internal name in anything that the figure shows, including its menu. */
+/** Rejects an internal name in anything that the figure shows, except for a bug's code. */
 async function checkNames({ page, stage }) {
   const [texts, piece] = await page.run(`(({ player }, frame) => [[
-    ...frame.innerText.split('\\n'),
+    ...[...frame.querySelectorAll(':scope > :not(.diff, [hidden])')].flatMap(it => it.innerText.split('\\n')),
     ...frame.querySelector('.screen').picture.shapes.flatMap(shape => shape.text ?? []),
   ], player.piece])(${stage}, ${stage}.querySelector('.frame'))`);
   assert.deepEqual(internalNames(texts, piece), []);

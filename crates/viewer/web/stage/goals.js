@@ -11,6 +11,13 @@ const fits = (words, all) => all.some(text => pattern(words).test(text));
 const asked = ({ film, play: { moves }, time }) =>
   film.calls.filter(({ begin, end }) => begin >= (moves[0]?.[0] ?? 0) && end <= time);
 
+/** @type {Record<string, (value: number, bound: number) => boolean>} */
+const COMPARISONS = {
+  '<=': (value, bound) => value <= bound,
+  '=': (value, bound) => value === bound,
+  '>=': (value, bound) => value >= bound,
+};
+
 /** @type {Record<string, Goal>} */
 const GOALS = {
   found: ({ finding }, id) => Boolean(finding && pattern(id || '*').test(finding.id)),
@@ -33,10 +40,7 @@ const GOALS = {
   set: ({ play }, words) => {
     const [name, sign, number] = words.split(' ');
     const value = /** @type {Record<string, unknown>} */ ({ ...play, ...play.set })[name];
-    return (
-      value !== undefined &&
-      (sign === '<=' ? Number(value) <= Number(number) : Number(value) >= Number(number))
-    );
+    return value !== undefined && COMPARISONS[sign](Number(value), Number(number));
   },
   role: ({ film, time }, words) => {
     const [nodes, role] = headed(words),

@@ -3,6 +3,7 @@
  * reader acts on the picture itself, and the full set of controls is in the playground.
  */
 import { fill, h, set } from '../dom.js';
+import { bugDiffs } from './bug-diff.js';
 import {
   alter,
   mainControls,
@@ -52,6 +53,7 @@ export function lessonFrame(player) {
       onlyWhen(player, playgroundLink(player, 'Playground'), () => !tasks.isActive),
     ),
     verdict(player),
+    bugDiffs(player, bug => tasks.needsSwitch(bug)),
     tasks.all.length > 0 && invitation(tasks, () => reveal(tasks.begin())),
   );
   player.listeners.push(() => tasks.check());
@@ -64,8 +66,15 @@ function invitation(tasks, begin) {
   const summary = h('span');
   player.listeners.push(() => set(summary, 'textContent', doneEarlier(tasks.done.summary)));
 
-  /** @type {(lead: string | HTMLElement, text: string) => HTMLElement} */
-  const line = (lead, text) => h('p', null, h('b', null, lead), marked(text));
+  /** @type {(lead: string | HTMLElement, text: string, end?: HTMLElement) => HTMLElement} */
+  const line = (lead, text, end) => h('p', null, h('b', null, lead), marked(text), end);
+  /** @type {(lead: string | HTMLElement) => HTMLElement} */
+  const request = lead => {
+    const reminder = h('span');
+    player.listeners.push(() => set(reminder, 'textContent', tasks.reminder));
+    return line(lead, current.text, reminder);
+  };
+
   // The text of a task often gives away the answer to the prediction.
   const isVeiled = () => !tasks.wasDone && awaitsGuess(player);
   const isOpen = () => !tasks.wasDone && !isVeiled();
@@ -74,9 +83,9 @@ function invitation(tasks, begin) {
     'div',
     { className: 'invitation' },
     onlyWhen(player, line('Your turn. ', TASK_AHEAD), isVeiled),
-    onlyWhen(player, line('Your turn. ', current.text), isOpen),
+    onlyWhen(player, request('Your turn. '), isOpen),
     onlyWhen(player, line('✓ Done. ', current.then), () => tasks.showsResult),
-    onlyWhen(player, line(summary, current.text), () => tasks.wasDone && !tasks.showsResult),
+    onlyWhen(player, request(summary), () => tasks.wasDone && !tasks.showsResult),
     h('button', { type: 'button', onclick: begin }, 'Try it'),
   );
   return onlyWhen(player, it, () => !tasks.isActive);
@@ -167,13 +176,10 @@ function settings(tasks) {
   const { player } = tasks,
     { bugs, plant } = player.piece;
   const switches = bugs.map(([bug]) => {
-    const name = bug.split('/').at(-1);
     /** @type {(isOn: boolean) => Promise<void>} */
     const flip = isOn => alter(player, () => ({}), isOn ? bug : bug === plant ? null : plant);
     const it = toggle(player, `Bug: ${bugInWords(player, bug)}`, () => player.bug === bug, flip);
-    return onlyWhen(player, it, () =>
-      tasks.needs('bug', wanted => wanted === (bug === plant ? 'none' : name)),
-    );
+    return onlyWhen(player, it, () => tasks.needsSwitch(bug));
   });
   const sliders = [...scriptSliders(player), ...networkSliders(player)].map(it =>
     onlyWhen(player, it, () =>

@@ -3,6 +3,7 @@ import { fill, h, set } from '../dom.js';
 import { fields } from '../fields.js';
 import { instant, visible } from '../words.js';
 import { Choice, actions } from './actions.js';
+import { bugDiffs } from './bug-diff.js';
 import {
   alter,
   isScripted,
@@ -160,6 +161,7 @@ function settings(player) {
     !film.header.load && drawing(player),
     scriptSliders(player),
     networkSliders(player),
+    bugDiffs(player, name => name === player.bug),
   );
 }
 

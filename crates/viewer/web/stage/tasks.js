@@ -4,10 +4,13 @@ import { Coach } from './coach.js';
 import { DoneTasks, doneEarlier } from './done-tasks.js';
 import { nameOf } from './film.js';
 import { isDone } from './goals.js';
+import { leftovers } from './leftovers.js';
 import { tools } from './moves.js';
 import { marked } from './questions.js';
 import { solution, startOf, toolFor } from './solution.js';
 import { counted } from './telling.js';
+
+const LIST = new Intl.ListFormat('en');
 
 export class Tasks {
   /** The index of the task in progress, or of the one that is offered next. */
@@ -49,6 +52,12 @@ export class Tasks {
     return this.isDone && this.#solved === this.#situation;
   }
 
+  /** What the reader has to put back before the task can be done. It is empty if nothing is. */
+  get reminder() {
+    const steps = leftovers(this.player, this.current);
+    return steps.length > 0 ? ` For this task, ${LIST.format(steps)}.` : '';
+  }
+
   /** Everything that the reader has changed, and the verdict on it. */
   get #situation() {
     const { player } = this;
@@ -66,6 +75,12 @@ export class Tasks {
   /** @type {(kind: Action['kind'], fits?: (name: string) => boolean) => boolean} */
   needs(kind, fits = () => true) {
     return this.actions.some(it => it.kind === kind && fits(it.name));
+  }
+
+  /** Whether the task flips this bug's switch. @param {string} bug */
+  needsSwitch(bug) {
+    const position = bug === this.player.piece.plant ? 'none' : bug.split('/').at(-1);
+    return this.needs('bug', name => name === position);
   }
 
   async begin() {
@@ -102,7 +117,7 @@ export class Tasks {
     const { player } = this;
     if (!this.current || this.showsResult || player.waiting || player.isJudging) return;
     const texts = () => this.frame()?.shapes.flatMap(it => (it.op === 'text' ? it.text : [])) ?? [];
-    if (!isDone(player, this.current, texts)) return;
+    if (this.reminder || !isDone(player, this.current, texts)) return;
 
     this.isDone = true;
     this.done.add(this.index);
@@ -118,7 +133,8 @@ export function taskText(tasks) {
   tasks.player.listeners.push(() => {
     const { isActive, isDone, wasDone, showsResult, isGuided, hasHint, current, index } = tasks;
     const advice = tasks.coach.advise(isGuided && !isDone ? current : undefined);
-    const state = [isActive, isDone, wasDone, showsResult, hasHint, index, advice].join();
+    const reminder = isActive ? tasks.reminder : '';
+    const state = [isActive, isDone, wasDone, showsResult, hasHint, index, advice, reminder].join();
     if (state === shown) return;
     shown = state;
     box.hidden = !isActive;
@@ -131,7 +147,7 @@ export function taskText(tasks) {
     const hints = hasHint && !isDone ? tasks.actions.map(it => describe(tasks.player, it)) : [];
     fill(
       box,
-      h('p', null, lead, advice ? counted(advice) : marked(current.text)),
+      h('p', null, lead, advice ? counted(advice) : marked(current.text), reminder),
       hints.length > 0 && h('ol', null, hints.map(hint => h('li', null, hint))),
     );
   });

@@ -10,10 +10,10 @@ import { namesIn } from './scenery.js';
 /** @type {(player: Player) => HTMLElement} */
 export function heading(player) {
   const it = h('p', { className: 'title' }, visible(player.piece.title));
-  // The title would give away the answer to a prediction.
+  // The title would give away the answer to a prediction, and other settings can make it false.
   player.listeners.push(() => {
     const isPending = player.film.lesson.predict && player.paragraph && !player.isAtEnd;
-    it.classList.toggle('later', Boolean(isPending));
+    it.classList.toggle('later', Boolean(isPending) || player.isAltered);
   });
   return it;
 }

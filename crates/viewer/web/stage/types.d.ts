@@ -9,7 +9,7 @@ interface Piece {
   id: string;
   title: string;
   node: string;
-  bugs: [name: string, summary: string][];
+  bugs: [name: string, summary: string, diff: Diff][];
   plant: string | null;
   source: unknown;
   /** A model need not answer every request. */
@@ -17,6 +17,13 @@ interface Piece {
   /** The prebuilt modules for the node and for each bug, if there are any. */
   modules?: Record<string, string>;
 }
+
+/** The lines that a planted bug changes. */
+interface Diff {
+  file: string;
+  hunks: DiffLine[][];
+}
+type DiffLine = [sign: ' ' | '-' | '+', text: string];
 
 /** What the reader has done. A link carries it. */
 interface Play {

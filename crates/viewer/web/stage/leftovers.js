@@ -1,0 +1,50 @@
+/**
+ * What the reader has changed that a task doesn't ask for. A task's result describes the run with
+ * only its own change, so it may be false while any of these remain.
+ */
+import { headed } from './lesson.js';
+import { solution } from './solution.js';
+
+const NETWORK_SLIDERS = /** @type {const} */ ([
+  ['loss', 'Loss'],
+  ['latency', 'Latency'],
+  ['quorum', 'Quorum'],
+]);
+
+/**
+ * How to take back each of them, such as "put Shards back to 8".
+ * @type {(player: Player, task: Task) => string[]}
+ */
+export function leftovers(player, task) {
+  const { bug, film, piece, play } = player;
+  const goals = task.goals.map(headed);
+
+  const wanted = goals.filter(([kind]) => kind === 'set').map(([, words]) => headed(words)[0]);
+  const steps = movedSliders(player)
+    .filter(({ name }) => !wanted.includes(name))
+    .map(({ label, usual }) => `put ${label} back to ${usual}`);
+
+  const isAboutBug = goals.some(([kind]) => kind === 'bug');
+  if (bug !== piece.plant && !isAboutBug) steps.push('put the bug switch back');
+
+  // Under load, a result is about the whole run's numbers, which any fault changes.
+  const hasMovesUnderLoad = Boolean(film.header.load) && play.moves.length > 0;
+  if (hasMovesUnderLoad && !needsMoves(film, task)) steps.push('take back your moves');
+
+  return steps;
+}
+
+/** @type {(player: Player) => Pick<Slider, 'name' | 'label' | 'usual'>[]} */
+function movedSliders({ film: { header }, play }) {
+  const own = (header.sliders ?? []).filter(({ name }) => play.set?.[name] !== undefined);
+  const network = NETWORK_SLIDERS.filter(([name]) => play[name] !== undefined);
+
+  return [
+    ...own,
+    ...network.map(([name, label]) => ({ name, label, usual: header.script[name] ?? 0 })),
+  ];
+}
+
+/** @type {(film: Film, task: Task) => boolean} */
+const needsMoves = (film, task) =>
+  solution(film, task).some(({ kind }) => ['tool', 'target', 'button'].includes(kind));
