@@ -94,6 +94,7 @@ const ARROWS: [(&str, &[&str]); 48] = [
     ("term", &["core"]),
     ("text-file", &[]),
     ("sandbox", &[]),
+    ("rules", &[]),
     (
         "node-deps",
         &[
