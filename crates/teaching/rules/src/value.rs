@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::fmt::{self, Debug};
 use std::rc::Rc;
 
-use crate::types::tuple_text;
+use crate::types::{Type, tuple_text};
 
 /// A value of some [`Type`](crate::Type). A reference is represented by its target.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,6 +45,59 @@ impl Value {
         let Self::Opaque(Opaque(value)) = self else { return None };
 
         (&**value as &dyn Any).downcast_ref().copied()
+    }
+
+    pub(crate) fn all_fit(values: &[Self], types: &[Type]) -> bool {
+        values.len() == types.len() && values.iter().zip(types).all(|(value, ty)| value.fits(ty))
+    }
+
+    fn fits(&self, ty: &Type) -> bool {
+        match (self, ty) {
+            (_, Type::Reference(target)) => self.fits(target),
+            (Self::Bool(_), Type::Bool) | (Self::Opaque(_), Type::Opaque(_)) => true,
+            (Self::Int(number), Type::Int(int)) => int.holds(*number),
+            (Self::Tuple(fields), Type::Tuple(types)) => Self::all_fit(fields, types),
+            (Self::Option(value), Type::Option(ty)) => value.iter().all(|value| value.fits(ty)),
+            (Self::Slice(items), Type::Slice(ty)) => items.iter().all(|item| item.fits(ty)),
+            _ => false,
+        }
+    }
+}
+
+/// Type checking rules out a value of another kind, so these return a default instead of panicking.
+impl Value {
+    pub(crate) fn is_true(&self) -> bool {
+        matches!(self, Self::Bool(true))
+    }
+
+    /// The number, or what a `bool` is cast to.
+    pub(crate) fn int(&self) -> i128 {
+        match self {
+            Self::Int(number) => *number,
+            other => other.is_true().into(),
+        }
+    }
+
+    /// The fields of a tuple, the items of a slice, or what an option holds.
+    pub(crate) fn parts(&self) -> &[Self] {
+        match self {
+            Self::Tuple(fields) => fields,
+            Self::Slice(items) => items,
+            Self::Option(Some(value)) => std::slice::from_ref(value),
+            _ => &[],
+        }
+    }
+
+    pub(crate) fn part(&self, index: usize) -> &Self {
+        self.parts().get(index).unwrap_or(self)
+    }
+
+    pub(crate) fn option(value: Option<Self>) -> Self {
+        Self::Option(value.map(Box::new))
+    }
+
+    pub(crate) fn count(count: usize) -> Self {
+        Self::Int(count as i128)
     }
 }
 
