@@ -26,6 +26,12 @@ const PAGES: [&str; 5] = [
     "docs/reference/system-file.md",
 ];
 const DESIGNS: [&str; 2] = ["v1/tickets/servers=4,cores=8", r#"{"servers":4,"state":"shared"}"#];
+const RULES: [&str; 4] = [
+    "self.voted_for.is_none_or(|node| node == from) && (term, 1) >= (last.0 as u64, -step)",
+    "mine.iter().zip(mine).filter(|&(a, b)| a <= b).map(|x| x.0.pow(2)).sum::<u64>() << 1",
+    "match (step, Some(&term)) { (..0 | 9, Some(n)) if last.1 => n % 2, (_, _) => u64::MAX }",
+    "if let Some(n @ 1..) = mine.first() { let a: u64 = *n; a > mine[1] } else { matches!(0, 1) }",
+];
 const SECONDS: &str = "30";
 
 /// Runs all targets, or only the named ones. Returns whether none of them found anything.
@@ -56,6 +62,9 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
         }
         for (number, design) in DESIGNS.iter().filter(|_| name == "design").enumerate() {
             fs::write(corpus.join(format!("design-{number}")), design)?;
+        }
+        for (number, rule) in RULES.iter().filter(|_| name == "rule").enumerate() {
+            fs::write(corpus.join(format!("rule-{number}")), rule)?;
         }
         println!("running {name} for {seconds} s");
         let mut command = cargo(tree, "run");

@@ -64,7 +64,8 @@ const QUEUED: [(&str, Steps, &str); 32] = [
     (
         "commands",
         steps::commands,
-        "crates/build/builder/ crates/cli/ crates/teaching/sandbox/ crates/teaching/course/ crates/simulator/runner/",
+        "crates/build/builder/ crates/cli/ crates/teaching/sandbox/ crates/teaching/course/ crates/simulator/runner/ \
+         crates/teaching/rules/",
     ),
     (
         "http-proxy",
