@@ -1,6 +1,6 @@
 //! Parses the text with syn, once it is known to be shallow enough for syn's recursion.
 
-use proc_macro2::{Delimiter, Span, TokenStream, TokenTree};
+use proc_macro2::{Spacing, Span, TokenStream, TokenTree};
 use syn::Expr;
 
 use crate::error::{Error, Place, Result};
@@ -76,44 +76,51 @@ fn check_brackets(code: &str) -> Result<()> {
 /// Rejects unsupported keywords, and overestimates how deep the syntax tree can become.
 fn check_tokens(tokens: TokenStream, outer_depth: usize) -> Result<()> {
     let mut depth = outer_depth;
-    let mut previous: Option<TokenTree> = None;
+    let mut follows_operand = false;
+
+    // The operator so far, such as the `<` of `<=`, and whether it stands between two operands.
+    let mut joined_to = None;
+
+    // Any `<` may open the arguments of a type, which take the most stack of all.
+    let mut angle_depth = 0;
 
     for token in tokens {
-        let place = token.span().byte_range();
-        let joined_to = match &previous {
-            Some(TokenTree::Punct(punct)) if punct.span().byte_range().end == place.start => {
-                Some(punct.as_char())
-            }
-            _ => None,
-        };
-        let follows_operand = !matches!(previous, None | Some(TokenTree::Punct(_)));
-
         match &token {
             TokenTree::Punct(punct) => match (joined_to, punct.as_char()) {
-                (_, ';') | (Some('='), '>') => depth = outer_depth,
-                (_, ',' | ':') => {}
-                (Some('=' | '!' | '<' | '>'), '=') => depth += 1,
-                (_, '|') | (Some('&'), '&') => depth += LEVEL / 2,
-                (_, '<' | '=' | '@') => depth += LEVEL / 2,
-                _ if follows_operand => depth += 1,
-                _ => depth += LEVEL,
+                (_, ';') | (Some(('=', _)), '>') => (depth, angle_depth) = (outer_depth, 0),
+                (_, ',' | ':') | (Some(('=' | '!' | '<' | '>', _)), '=') => {}
+                (Some(('&', true)), '&') => depth += 1,
+                (_, '<') => (depth, angle_depth) = (depth + 1, angle_depth + 2 * LEVEL),
+                (_, '&') if follows_operand => (depth, angle_depth) = (depth + 1, 0),
+                (_, '|') if follows_operand => (depth, angle_depth) = (depth + LEVEL / 2, 0),
+                (_, '|' | '=') => depth += LEVEL / 2,
+                (_, '@') => depth += LEVEL,
+                _ => depth += if follows_operand { 1 } else { LEVEL },
             },
             TokenTree::Ident(word) => {
                 check_word(&word.to_string(), word.span())?;
                 let nests = ["if", "match", "let", "as"].iter().any(|keyword| word == keyword);
-                depth += if nests { LEVEL / 2 } else { 0 };
+                depth += if nests { LEVEL } else { 0 };
             }
             TokenTree::Group(group) => {
-                check_tokens(group.stream(), depth + LEVEL)?;
-                depth += usize::from(follows_operand && group.delimiter() != Delimiter::Brace);
+                check_tokens(group.stream(), depth + angle_depth + LEVEL)?;
+                depth += usize::from(follows_operand);
             }
             TokenTree::Literal(_) => {}
         }
 
-        if depth > MAX_DEPTH * LEVEL {
-            return Err(too_deep(place));
+        if depth + angle_depth > MAX_DEPTH * LEVEL {
+            return Err(too_deep(token.span().byte_range()));
         }
-        previous = Some(token);
+
+        (joined_to, follows_operand) = match &token {
+            TokenTree::Punct(punct) => {
+                let is_joint = punct.spacing() == Spacing::Joint;
+                (is_joint.then_some((punct.as_char(), follows_operand)), false)
+            }
+            TokenTree::Ident(word) => (None, word != "mut"),
+            TokenTree::Group(_) | TokenTree::Literal(_) => (None, true),
+        };
     }
 
     Ok(())

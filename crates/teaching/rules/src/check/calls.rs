@@ -149,7 +149,7 @@ impl Checker<'_> {
                     call.arguments.push(argument);
                 }
                 (Parameter::Sequence(item), _) => {
-                    call.arguments.push(self.sequence(argument, item)?)
+                    call.arguments.push(self.sequence(argument, item)?);
                 }
                 (Parameter::Closure(takes, gives), _) => {
                     call.closure = Some(self.closure(argument, takes, gives, repeats, false)?);

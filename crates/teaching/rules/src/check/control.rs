@@ -61,9 +61,14 @@ impl Checker<'_> {
         let outer_borrows = std::mem::take(&mut self.borrows);
         let value = self.coerced(&init.expr, &ty)?;
 
-        // In `let x = &y`, the target lives to the end of the block.
+        // In `let x = &y`, the target lives to the end of the block, unless it is only a part of
+        // some other temporary.
+        let is_part =
+            |kind: &Kind| matches!(kind, Kind::Indirect(_) | Kind::Field(..) | Kind::Index { .. });
         match (&*init.expr, &*value.kind) {
-            (Expr::Reference(_), Kind::Indirect(target)) => self.forbid_borrow(target)?,
+            (Expr::Reference(_), Kind::Indirect(target)) if !is_part(&target.kind) => {
+                self.forbid_borrow(target)?;
+            }
             _ => self.forbid_borrow(&value)?,
         }
         self.borrows |= outer_borrows;

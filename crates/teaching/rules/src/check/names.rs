@@ -154,7 +154,10 @@ impl Checker<'_> {
     fn closest(&self, text: &str) -> Option<&str> {
         let inputs = || self.scope.inputs.iter().map(|input| input.text.as_str());
         let variables = self.variables.iter().map(|variable| variable.name.as_str());
-        let has_member = |input: &&str| input.trim_end_matches("()").ends_with(&format!(".{text}"));
+
+        // The reader may have left out `self.` or `cx.`.
+        let member = format!(".{}", words(text).next().unwrap_or(text));
+        let has_member = |input: &&str| input.trim_end_matches("()").ends_with(&member);
 
         inputs().find(has_member).or_else(|| closest(text, variables.chain(inputs())))
     }

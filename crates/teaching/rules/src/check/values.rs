@@ -101,9 +101,13 @@ impl Checker<'_> {
             ));
         }
 
-        // rustc gives a literal a static lifetime.
+        // A literal is static, and a variable of the real function outlives the rule.
         let target = self.value(&reference.expr)?;
-        self.borrows |= !matches!(without_parentheses(&reference.expr), Expr::Lit(_));
+        let is_long_lived = matches!(
+            (without_parentheses(&reference.expr), &*target.kind),
+            (Expr::Lit(_), _) | (Expr::Path(_), Kind::Input(_))
+        );
+        self.borrows |= !is_long_lived;
 
         let ty = self.ty(&target).reference();
         self.node(place, Kind::Indirect(target), &ty)

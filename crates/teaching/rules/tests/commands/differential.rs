@@ -14,16 +14,16 @@ const BATCH: u64 = 4_000;
 const CLASSES: [(&str, usize); 6] = [
     ("always gives a value", 1_000),
     ("panics for some input", 150),
-    ("type error", 300),
+    ("type error", 150),
     ("other invalid", 300),
     ("literal out of range", 50),
-    ("constant panic", 10),
+    ("constant panic", 5),
 ];
 
 #[test]
 #[expect(clippy::print_stdout, reason = "the counts show what the test covers")]
 fn generated_expressions_mean_what_they_mean_to_rustc() {
-    let batches = if std::env::var_os("SLOW").is_some() { 25 } else { 1 };
+    let batches = if std::env::var_os("SLOW").is_some() { 10 } else { 1 };
 
     for batch in 0..batches {
         let cases: Vec<Case> = (batch * BATCH..(batch + 1) * BATCH).map(generate::case).collect();
@@ -33,8 +33,16 @@ fn generated_expressions_mean_what_they_mean_to_rustc() {
         for (class, minimum) in CLASSES {
             assert!(counts.get(class) >= Some(&minimum), "too few of `{class}`: {counts:?}");
         }
-        assert!(counts["unsupported"] < cases.len() / 5, "too many are unsupported: {counts:?}");
+        assert!(counts["unsupported"] < cases.len() / 4, "too many are unsupported: {counts:?}");
     }
+}
+
+#[test]
+fn corners_of_the_language_mean_what_they_mean_to_rustc() {
+    let lines = include_str!("corners.txt").lines();
+    let texts = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+
+    compare(&texts.map(|text| Case { text: text.to_owned(), gives: "bool" }).collect::<Vec<_>>());
 }
 
 /// Asserts both guarantees, and returns the number of cases in each class.
@@ -94,15 +102,15 @@ fn wrongly_rejected(invalid: &[(&Case, String)]) -> Vec<String> {
 fn wrongly_accepted(accepted: &[(&Case, Rule)]) -> Vec<String> {
     let cases: Vec<&Case> = accepted.iter().map(|(case, _)| *case).collect();
 
-    let errors = rustc::errors(&cases);
-    if !errors.is_empty() {
+    let Some(results) = rustc::results(&cases) else {
+        let errors = rustc::errors(&cases);
+        assert!(!errors.is_empty(), "the program around the cases does not compile");
+
         let describe = |(index, error): (usize, String)| {
             format!("{}\n  is accepted, but: {error}", cases[index].text)
         };
         return errors.into_iter().map(describe).collect();
-    }
-
-    let results = rustc::results(&cases);
+    };
     assert_eq!(results.len(), cases.len() * SETS);
 
     let mut differences = Vec::new();

@@ -17,7 +17,8 @@ const OTHERS: [&str; 9] = [
     "Option<NodeId>",
     "&u64",
 ];
-const NUMBERS: &str = "0 0 1 1 1 2 2 3 5 7 8 64 100 127 128 0xff 256 1_000 4294967296";
+const NUMBERS: &str =
+    "0 0 0 1 1 1 1 1 2 2 2 2 3 3 3 5 7 8 9 64 100 127 127 128 0xff 256 1_000 4294967296";
 
 /// What a mutation may insert. There are no brackets, because rustc stops at an unbalanced one.
 pub(crate) const STRAY_TOKENS: &str = "& * - ! + == = < >= && || | , . .. ..= => _ @ as if else \
@@ -92,7 +93,7 @@ impl Generator {
         let arguments = [
             ("T", argument.unwrap_or(self.any_type())),
             ("U", self.any_type()),
-            ("N", argument.unwrap_or(self.pick(&INTS))),
+            ("N", argument.filter(|it| INTS.contains(it)).unwrap_or(self.pick(&INTS))),
             ("M", self.pick(&INTS)),
         ];
         self.fill(form, &arguments, depth, variables)
@@ -128,7 +129,7 @@ impl Generator {
             variables.push((name.to_owned(), ty.to_owned()));
         }
 
-        let ty = match self.rng.usize(..16) {
+        let ty = match self.rng.usize(..10) {
             0 if self.is_careless => self.any_type().to_owned(),
             1 if self.is_careless => format!("&{ty}").replace("&Iter", "Iter"),
             2 if self.is_careless => ty.replacen('&', "", 1).replace('[', "&["),
@@ -139,7 +140,7 @@ impl Generator {
 
         // Leaving out parentheses tests precedence.
         let is_simple = text.chars().all(|c| c.is_alphanumeric() || c == '_');
-        if is_simple || self.one_in(12) { text } else { format!("({text})") }
+        if is_simple || self.is_careless && self.one_in(6) { text } else { format!("({text})") }
     }
 
     fn leaf(&mut self, ty: &str, variables: &Variables) -> String {
@@ -171,7 +172,7 @@ impl Generator {
             format!("({}, {})", leaf(first), leaf(second))
         } else if let Some(held) = inside("Option<") {
             let some = format!("Some({})", leaf(held));
-            if self.one_in(4) { "None".to_owned() } else { some }
+            if self.one_in(8) { "None".to_owned() } else { some }
         } else {
             self.literal(ty)
         }

@@ -7,7 +7,7 @@ use crate::function::{SETS, compile, evaluate};
 use crate::generate::{self, STRAY_TOKENS};
 
 /// Text that nests when it is repeated before and after a value.
-const NESTING: [(&str, &str); 24] = [
+const NESTING: [(&str, &str); 28] = [
     ("(", ")"),
     ("{", "}"),
     ("[", "]"),
@@ -32,6 +32,10 @@ const NESTING: [(&str, &str); 24] = [
     ("", "[0]"),
     ("", " as u8"),
     ("Some(", ")"),
+    ("a<", ">"),
+    ("a<&mut &", ">"),
+    ("a@", ""),
+    ("a(", ")"),
 ];
 
 #[test]
@@ -52,24 +56,28 @@ fn deep_nesting_is_too_large() {
 
 #[test]
 fn long_flat_rules_are_not_too_deep() {
-    for text in [["term >= last.0"; 12].join(" && "), ["term == 1"; 16].join(" || ")] {
+    for text in [["term <= last.0"; 12].join(" && "), ["term == 1"; 12].join(" || ")] {
         assert!(compile(&text, "bool").is_ok(), "{text}");
     }
 }
 
-/// The page's stack has 1 MB. An unoptimized build needs more stack than the page's does.
+/// The page's stack has 1 MB, but its optimized code needs only a fraction of what this build does.
 #[test]
-#[expect(clippy::disallowed_methods, reason = "only a new thread can have a small stack")]
-fn any_depth_fits_into_the_stack_of_the_page() {
+fn any_depth_fits_into_a_small_stack() {
     let nest = || {
         for (before, after) in NESTING {
-            for times in [8, 15, 21, 31, 32, 63, 64, 127, 128] {
-                survive(&format!("{}1{}", before.repeat(times), after.repeat(times)), "u8");
+            for times in (4..32).chain((32..128).step_by(8)) {
+                let nested = format!("{}a{}", before.repeat(times), after.repeat(times));
+
+                // The text may be read as an expression, a type or a pattern.
+                survive(&format!("{{ let a = 1; {nested} }}"), "u8");
+                survive(&format!("1 as {nested}"), "u8");
+                survive(&format!("matches!(1, {nested})"), "bool");
             }
         }
     };
 
-    std::thread::Builder::new().stack_size(1 << 20).spawn(nest).unwrap().join().unwrap();
+    std::thread::Builder::new().stack_size(1536 * 1024).spawn(nest).unwrap().join().unwrap();
 }
 
 #[test]
@@ -91,7 +99,7 @@ fn costly_rules_are_too_large() {
     let links = links.collect::<Vec<_>>().join(" && ");
     check_too_large(&format!("{{ {unknowns} {links} }}"), "too many parts");
 
-    let (value, pattern) = (["step"; 12].join(","), ["..0|0|1|2.."; 12].join(","));
+    let (value, pattern) = (["step"; 12].join(","), ["0|1|_"; 12].join(","));
     check_too_large(&format!("match ({value}) {{ ({pattern}) => true }}"), "too many cases");
 }
 

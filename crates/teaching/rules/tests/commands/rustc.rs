@@ -45,8 +45,8 @@ pub(crate) fn errors(cases: &[&Case]) -> BTreeMap<usize, String> {
     }
 }
 
-/// Runs each case with each set of inputs, and returns what they print. All of them must compile.
-pub(crate) fn results(cases: &[&Case]) -> Vec<String> {
+/// Runs each case with each set of inputs, and returns what they print, if all of them compile.
+pub(crate) fn results(cases: &[&Case]) -> Option<Vec<String>> {
     let directory = tempfile::tempdir().expect("there is a temporary directory");
     let names: String = (0..cases.len()).map(|index| format!("Node::case_{index}, ")).collect();
     let calls = (0..SETS).map(|set| format!("print(&|| case({}));", function::arguments(set)));
@@ -56,10 +56,10 @@ pub(crate) fn results(cases: &[&Case]) -> Vec<String> {
         functions(cases, &BTreeMap::new()),
         calls.collect::<String>(),
     );
-    compile(directory.path(), &source, &[]).expect("the cases compile");
+    compile(directory.path(), &source, &[]).ok()?;
 
     let output = Command::new(directory.path().join("cases")).output().expect("the program starts");
-    String::from_utf8_lossy(&output.stdout).lines().map(str::to_owned).collect()
+    Some(String::from_utf8_lossy(&output.stdout).lines().map(str::to_owned).collect())
 }
 
 /// The case with index 0 is on line 2.
