@@ -13,6 +13,7 @@ use splitbrain_report::trace_file::{About, without_bodies};
 use splitbrain_run_files::open::Kept;
 use splitbrain_run_files::run_formats::RunFormat;
 
+use crate::lesson_figure::LessonFigure;
 use crate::server::{Answer, DATA, Request};
 use crate::site::{Site, calls, chart, trace, written};
 use crate::{branches, incident, references, rust_test, search, stage};
@@ -97,6 +98,10 @@ fn of_run(site: &Site, name: &str, path: &Path, what: &[&str], query: &str) -> R
             Ok(Answer::scripted("application/json", recipe.context("this run has no recipe")?))
         }
         ["chart"] => Ok(Answer::svg(&chart(path).context("this run has no chart")?.svg())),
+        ["figure"] => {
+            let figure = LessonFigure::of_run(site, name, path);
+            Ok(Answer::json(&json!(figure.context("this run has no figure")?)))
+        }
         ["calls"] => {
             let file = calls(path).context("this run has no calls.json")?;
             Ok(Answer::scripted("application/json", std::fs::read(file)?))

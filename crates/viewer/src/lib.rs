@@ -13,6 +13,7 @@ mod branches;
 mod guide;
 mod incident;
 mod lab;
+mod lesson_figure;
 mod manual;
 mod markdown;
 mod pages;

@@ -14,6 +14,7 @@ use splitbrain_term::text::shown;
 use splitbrain_term::write_out;
 
 use crate::lab::Lab;
+use crate::lesson_figure::LessonFigure;
 use crate::pages::{self, document};
 use crate::pieces::SCENARIO;
 use crate::server::{self, Answer, PATIENCE, Request, Rules};
@@ -215,13 +216,17 @@ fn front(site: &Site) -> String {
 /// The maximum number of runs in the list.
 const RUNS_TOLD: usize = 50;
 
-/// The page of a run: an incident's dashboard, the requests of a `system.toml` run, or a diagram.
-/// `NAME/requests` and `NAME/diagram` skip the earlier choices, and `NAME/text` needs no scripts.
+/// The page of a run: an incident's dashboard, an exercise's failure in its lesson's figure, the
+/// requests of a `system.toml` run, or a diagram. `NAME/requests` and `NAME/diagram` skip the
+/// earlier choices, and `NAME/text` needs no scripts.
 fn run(name: &str, site: &Site) -> Option<Answer> {
     let (name, view) = name.split_once('/').map_or((name, None), |it| (it.0, Some(it.1)));
     let path = site.path(name)?;
     let page = match view {
         None if dashboard_file(&path).is_some() => web::page("incident/page.html", site),
+        None if LessonFigure::of_run(site, name, &path).is_some() => {
+            web::page("failure/page.html", site)
+        }
         None | Some("requests") if calls(&path).is_some() => web::page("requests/page.html", site),
         None | Some("requests" | "diagram") => web::page("run.html", site),
         Some("text") => None,

@@ -1,7 +1,7 @@
 /** One event: its message, what led to it, and what its node had heard from the others. */
 import { causes, future, isOfNetwork, past } from './causality.js';
 import { fill, h } from './dom.js';
-import { ARRIVED, FLYING, isHistory } from './links.js';
+import { ARRIVED, FLYING, isHistory, wrongBy } from './links.js';
 import { codeLink } from './references.js';
 import { COMPLETE, DUPLICATE, INVOKE } from './trace.js';
 import {
@@ -76,12 +76,6 @@ function fate(run, flight) {
   if (fate[flight] === FLYING) return 'still in flight at the end';
   if (fate[flight] === ARRIVED) return `arrives at ${when(run, end[flight])}`;
   return reason(run, end[flight]);
-}
-
-/** By how much the node's clock is ahead. @type {(run: Run, id: number) => number} */
-function wrongBy({ trace: { about: { clocks }, events: { at, lane } } }, id) {
-  const last = clocks.findLast(it => it.lane === lane[id] && it.at_ns <= at[id]);
-  return last ? last.ahead_ns + (at[id] - last.at_ns) / 1e6 * last.rate_ppm : 0;
 }
 
 /** @type {(message: number, event: number, bodies: Bodies) => HTMLElement} */

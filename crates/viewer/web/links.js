@@ -226,3 +226,9 @@ const troubles = ({ about: { faults }, events: { at, count } }) =>
     text,
     cut: new Set(cut.map(([from, to]) => `${from} ${to}`)),
   }));
+
+/** By how much the node's clock is ahead. @type {(run: Run, id: number) => number} */
+export function wrongBy({ trace: { about: { clocks }, events: { at, lane } } }, id) {
+  const last = clocks.findLast(it => it.lane === lane[id] && it.at_ns <= at[id]);
+  return last ? last.ahead_ns + (at[id] - last.at_ns) / 1e6 * last.rate_ppm : 0;
+}

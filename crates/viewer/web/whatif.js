@@ -27,7 +27,7 @@ const mark = ({ finding, verdict }) => h('b', { className: finding ? 'invalid' :
 
 /** @type {(run: Branch) => HTMLElement} */
 const link = ({ name, change, parent }) =>
-  h('a', { href: `/runs/${name}` }, visible(parent && change ? change : name, 200));
+  h('a', { href: `/runs/${name}${parent ? '' : '/diagram'}` }, visible(parent && change ? change : name, 200));
 
 /**
  * The runs that came from `parent`.

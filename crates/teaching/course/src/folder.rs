@@ -124,6 +124,11 @@ impl Folder {
         self.settings.built.as_deref().unwrap_or(&self.settings.title)
     }
 
+    /// Whether `splitbrain view` draws its failures in a figure of its lesson.
+    pub(crate) fn has_figure(&self) -> bool {
+        splitbrain_sources::text(&format!("course/{}/figure.txt", self.name)).is_some()
+    }
+
     /// Whether it only introduces the tools, and so says nothing about the learner.
     pub(crate) const fn is_warm_up(&self) -> bool {
         self.settings.minutes < 10

@@ -5,6 +5,7 @@
 //! - `README.md` and `exercise.toml`: the instructions, requirements and hints.
 //! - `solution.rs`, and optionally a different design in `second.rs` or `second.patch`.
 //! - `bugs/<bug>.patch`: planted bugs.
+//! - `figure.txt`, optionally: how `splitbrain view` draws a failure in the lesson's figure.
 //! - `measured.toml`: the solution's recorded behavior and costs.
 //! - `unnoticed.toml`: changes by `splitbrain dev mutate` that do not cost a medal.
 //! - `wrong/`: solutions that misread the instructions (see `course/WRONG.md`).

@@ -42,11 +42,20 @@ export function origins({ flights, flightOf, trace: { events } }) {
 /**
  * Whether the finding is known by now, and this is the last of its operations: the one that tells.
  */
-export const isWrong = (
-  /** @type {Film} */ { finding },
+export function isWrong(
+  /** @type {Film} */ { finding, run },
   /** @type {Call} */ { id },
   /** @type {number} */ time,
-) => Boolean(finding && finding.at <= time && id === Math.max(...finding.operations));
+) {
+  if (!finding?.operations.includes(id) || time < finding.at) return false;
+
+  // An operation that began earlier can still be the one whose response completes the error.
+  const answered = finding.operations.filter(it => run.trace.operations.end[it] === 0);
+  const newest = Math.max(...finding.operations);
+  if (!answered.includes(newest)) return id === newest;
+
+  return run.completed[id] === Math.max(...answered.map(it => run.completed[it]));
+}
 
 /**
  * The operations that belong to this moment: those that are open, or have ended in this paragraph.

@@ -4,7 +4,7 @@ import { partsOf, states } from '../states.js';
 import { NOTE, TIMER_SET, readTrace } from '../trace.js';
 import { visible } from '../words.js';
 import { calls } from './calls.js';
-import { plain, readLesson } from './lesson.js';
+import { listed, plain, readLesson } from './lesson.js';
 
 /** In a run of the explorer, the time of a step. */
 export const STEP = 1e6;
@@ -35,8 +35,11 @@ export function readFilm(bytes, set) {
   return film(header, readTrace(bytes.slice(4 + length)), set);
 }
 
-/** A saved run that nobody can change, as a film. @type {(bytes: ArrayBuffer) => Film} */
-export function recorded(bytes) {
+/**
+ * A saved run that nobody can change, as a film. `lesson` has the headers that say how to draw it.
+ * @type {(bytes: ArrayBuffer, lesson?: [string, string][]) => Film}
+ */
+export function recorded(bytes, lesson = []) {
   const trace = readTrace(bytes),
     { at, count } = trace.events;
   const names = trace.lanes.map(({ name }) => visible(name, 40));
@@ -48,8 +51,9 @@ export function recorded(bytes) {
     latency: 0,
     quorum: null,
     show: [],
-    hide: [],
+    hide: lesson.flatMap(([name, value]) => (name === 'hide' ? listed(value, ',') : [])),
     still: null,
+    lesson,
   };
   const latency = trace.about.time === 'none' ? undefined : 5e6;
   return film({ end: at[count - 1] ?? 0, latency, requests: [], script, names }, trace);
@@ -72,7 +76,7 @@ function film(header, trace, set) {
   const lesson = readLesson(header, trace.lanes),
     paragraphs = told(header, lesson),
     findings = certain(run, header);
-  const flights = between(run, all.nodes, beat, header.script.hide, lesson);
+  const flights = between(run, all.nodes, beat, header, lesson);
   return {
     header,
     run,
@@ -92,16 +96,18 @@ function film(header, trace, set) {
 }
 
 /**
- * @type {(run: Run, nodes: number, beat: number, hidden: string[], lesson: Lesson) => Flight[]}
+ * @type {(run: Run, nodes: number, beat: number, header: Header, lesson: Lesson) => Flight[]}
  */
-function between({ flights, trace }, nodes, beat, hidden, { say, words, isFigure }) {
+function between({ flights, trace }, nodes, beat, header, { say, words, isFigure }) {
   const { events, texts, labels, messages, bodies } = trace,
     all = [];
   /** @type {Map<string, string>} */
   const known = new Map();
   // No lesson explains a message's fields, so a figure only shows those that a rule has reworded.
+  // In a saved run, they are the learner's own.
+  const hasFields = !isFigure || header.names !== undefined;
   /** @type {(label: string, body: string) => string} */
-  const worded = (label, body) => say(body) ?? words(isFigure ? label : plain(label, body));
+  const worded = (label, body) => say(body) ?? words(hasFields ? plain(label, body) : label);
   /** @type {(label: string, body: string) => string} */
   const said = (label, body) =>
     known.get(body) ?? known.set(body, worded(label, body)).get(body) ?? '';
@@ -119,7 +125,8 @@ function between({ flights, trace }, nodes, beat, hidden, { say, words, isFigure
     // A message that is lost as it leaves still goes half of its way.
     const gone = isLost ? (ends > sent ? ends : sent + beat / 2) + beat * AFTER_LOSS : ends;
     const isLie = deceived(note) === `n${to + 1}`;
-    const text = hidden.includes(label) ? '' : said(label, bodies.get(message) ?? label);
+    const isHidden = header.script.hide.includes(label);
+    const text = isHidden ? '' : said(label, bodies.get(message) ?? label);
     all.push({
       from,
       to,
@@ -209,7 +216,7 @@ export function status(
 
 /** What the figure calls a node. @type {(film: Film, node: number) => string} */
 export const nameOf = ({ header, lesson }, node) =>
-  header.names?.[node] ?? lesson.words(`n${node + 1}`);
+  lesson.words(header.names?.[node] ?? `n${node + 1}`);
 
 /**
  * What a node shows of these shapes at an event, in the lesson's words: a line for each value,
@@ -311,6 +318,11 @@ export function pace(film, time) {
   } = film;
   if (load) return Math.max(1e6, end / PLAYS_MAX);
   if (isStepped) return STEP / (quiet.some(([from, to]) => from <= time && time < to) ? 12 : 220);
+
+  // A lull passes quickly, and slows down towards its end so that no frame overshoots it.
+  const lull = quiet.find(([from, to]) => from <= time && time < to);
+  if (lull) return Math.max(beat / 100, (lull[1] - time) / 120);
+
   const paragraph = film.paragraphs.find(({ to }) => time < to),
     { views } = film.lesson;
   // Without messages to follow, a paragraph takes two seconds, or more if it is long.

@@ -91,7 +91,7 @@ function played(player) {
         null,
         h(
           'a',
-          { href: `/runs/${run}` },
+          { href: `/runs/${run}/diagram` },
           'View every event of this run in a space-time diagram',
         ),
       ),

@@ -90,6 +90,10 @@ pub(super) fn next(graded: &Graded, noted: &anyhow::Result<()>) -> String {
     } else if let Some(run) = &graded.run {
         let run = runs::short(Path::new(run));
         let run = run.file_name().and_then(|name| name.to_str()).unwrap_or(runs::LATEST);
+
+        if graded.finding.is_some() && folder.is_some_and(Folder::has_figure) {
+            steps.push((format!("splitbrain view {run}"), "see this run in the lesson's figure"));
+        }
         steps.push(if harness == Some(Harness::Servers) {
             (format!("splitbrain view {run}"), "open this run in a browser")
         } else {

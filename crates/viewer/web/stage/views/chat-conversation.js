@@ -5,7 +5,7 @@
  */
 import { CRASH, DELIVER, START } from '../../trace.js';
 import { origins } from '../calls.js';
-import { clockReader, inventories } from './chat-state.js';
+import { abbreviator, clockReader, inventories, wallClockReader } from './chat-state.js';
 
 /**
  * @import { Inventory } from './chat-state.js'
@@ -23,6 +23,9 @@ import { clockReader, inventories } from './chat-state.js';
 const QUESTIONS = ['Lunch?', 'Tea?', 'Movie?', 'Chess?', 'Walk?', 'Pizza?', 'Swim?', 'Cake?'];
 const REPLIES = ['Sure!', 'Yes!', 'Great!', 'OK!', 'Deal!', 'Fine!', 'Cool!', 'Nice!'];
 
+/** The picture of a long run stops after this many posts. */
+const POSTS_MAX = 40;
+
 export class Conversation {
   /** In the order in which they were written. @type {Post[]} */
   posts = [];
@@ -30,7 +33,7 @@ export class Conversation {
   /** @param {Film} film @param {string[]} args The view's arguments, which may name a clock. */
   constructor(film, args) {
     this.film = film;
-    this.clock = clockReader(film, args);
+    this.ownClock = clockReader(film, args);
 
     const handlers = handlerEvents(film);
     const requests = film.calls
@@ -43,32 +46,52 @@ export class Conversation {
       }));
 
     this.inventories = inventories(film, requests);
-    for (const request of requests.sort((a, b) => a.event - b.event)) this.#add(request);
+    requests.sort((a, b) => a.event - b.event);
+    for (const request of requests.slice(0, POSTS_MAX)) this.#add(request);
+
+    /** The last event that the picture shows. */
+    this.end = (requests[POSTS_MAX]?.event ?? Infinity) - 1;
+    this.wallClock = wallClockReader(film, this.posts);
 
     this.queries = film.calls.flatMap(call => this.#query(call, handlers.get(call.id)) ?? []);
     this.events = this.#events();
+
+    const stamps = [...this.posts.map(it => it.stamp), ...this.events.map(it => it.clock)];
+    this.abbreviate = abbreviator(stamps);
+    for (const post of this.posts) post.stamp = this.abbreviate(post.stamp);
+    for (const event of this.events) event.clock = this.abbreviate(event.clock);
+  }
+
+  /**
+   * The clock in a server's window. A wall clock has none, because it never stands still.
+   * @type {(node: number, event: number) => string}
+   */
+  clock(node, event) {
+    return this.abbreviate(this.ownClock(node, event));
   }
 
   /**
    * What a server shows after an event. Its reads have the last word on the order, because a node
-   * may sort a response differently from the state that it displays.
+   * may sort a response differently from the state that it displays. If a server reveals no order
+   * at all, another server's read is the best guess.
    * @type {(node: number, event: number) => Entry[]}
    */
   window(node, event) {
     const { stamps, isSorted } = this.#inventory(node, event);
     const reads = this.queries.filter(it => it.node === node && !it.relation);
     const read = reads.find(it => it.event >= event) ?? reads.at(-1);
+    const guide = read ?? (isSorted ? undefined : this.queries.findLast(it => !it.relation));
 
     const known = this.#find([...stamps.keys()]);
-    const listed = [...new Set(read?.posts)].filter(post => known.includes(post));
+    const listed = [...new Set(guide?.posts)].filter(post => known.includes(post));
     const remaining = [...listed];
 
     return known
       .map(post => (listed.includes(post) && remaining.shift()) || post)
       .map(post => ({
         post,
-        stamp: stamps.get(post.number) || post.stamp,
-        isPlaced: isSorted || listed.includes(post),
+        stamp: this.abbreviate(stamps.get(post.number) || post.stamp),
+        isPlaced: isSorted || (guide === read && listed.includes(post)),
       }));
   }
 
@@ -91,7 +114,7 @@ export class Conversation {
 
     const event = stored?.event ?? asked;
     const seen = this.#find([...this.#inventory(node, event - 1).stamps.keys()]);
-    const stamp = stored?.stamps.get(number) || this.clock(node, event);
+    const stamp = stored?.stamps.get(number) || this.ownClock(node, event);
 
     const text = this.film.lesson.names.get(number) ?? this.#unusedWord(seen, number);
     this.posts.push({ nth: this.posts.length, number, text, call, node, event, stamp, seen });
@@ -141,8 +164,12 @@ export class Conversation {
     }
 
     return all
+      .filter(it => it.id <= this.end)
       .sort((a, b) => a.id - b.id)
-      .map(it => ({ ...it, clock: this.clock(it.node, it.id) }));
+      .map(it => ({
+        ...it,
+        clock: this.ownClock(it.node, it.id) || (this.wallClock?.(it.id) ?? ''),
+      }));
   }
 
   /** @returns {Omit<ChatEvent, 'clock'>[]} */

@@ -57,13 +57,11 @@ function reversal({ film }, windows) {
   if (!reversed.length) return undefined;
 
   const [{ node, upper, lower }] = reversed;
-  const [reply, question] = [quoted(upper.post), quoted(lower.post)];
-  const stamps = upper.stamp && lower.stamp ? ` ${stampsOf(upper, lower)}` : '';
+  const order = `${nameOf(film, node)} shows ${quoted(upper.post)} above ${quoted(lower.post)}`;
+  const cause = sighting(film, upper.post, 'had', lower.post);
 
   return {
-    text:
-      `${nameOf(film, node)} shows ${reply} above ${question}, although ` +
-      `${nameOf(film, upper.post.node)} had seen ${question} when it posted ${reply}.${stamps}`,
+    text: `${order}, although ${cause}. ${stampsOf(upper, lower)}`.trim(),
     marks: reversed
       .filter(it => it.upper.post === upper.post)
       .map(it => ({ node: it.node, post: upper.post })),
@@ -72,9 +70,13 @@ function reversal({ film }, windows) {
 
 /** @type {(one: { post: Post, stamp: string }, other: { post: Post, stamp: string }) => string} */
 function stampsOf(one, other) {
+  if (!one.stamp || !other.stamp) return '';
   if (one.stamp === other.stamp) return `Both are stamped ${one.stamp}.`;
-  return `${quoted(one.post)} is stamped ${one.stamp}, and ${quoted(other.post)} is stamped ${other.stamp}.`;
+  return `${stamped(one)}, and ${stamped(other)}.`;
 }
+
+/** @type {(entry: { post: Post, stamp: string }) => string} */
+const stamped = ({ post, stamp }) => `${quoted(post)} is stamped ${stamp}`;
 
 /** @type {(chat: Conversation, windows: ChatWindow[]) => Harm | undefined} */
 function disagreement({ film }, windows) {
@@ -93,8 +95,8 @@ function disagreement({ film }, windows) {
       [one.lower, other.upper],
     ].find(([a, b]) => a.stamp !== b.stamp);
     const stamps = restamped
-      ? `${quoted(restamped[0].post)} is stamped ${restamped[0].stamp} in ${here}, but ${restamped[1].stamp} in ${there}.`
-      : one.upper.stamp && stampsOf(one.upper, one.lower);
+      ? `${stamped(restamped[0])} in ${here}, but ${restamped[1].stamp} in ${there}.`
+      : stampsOf(one.upper, one.lower);
 
     const order = `${quoted(one.upper.post)} above ${quoted(one.lower.post)}`;
     return {
@@ -105,6 +107,29 @@ function disagreement({ film }, windows) {
   return undefined;
 }
 
+/** @type {(chat: Conversation, query: Query) => Harm} */
+function falseClaim({ film }, query) {
+  const [first, second] = query.posts.map(post => ({ post, stamp: post.stamp }));
+  const claim = `${nameOf(film, query.node)} says that ${claimOf(query)}`;
+
+  const text = `${claim}, but ${truthAbout(film, query)}. ${stampsOf(first, second)}`;
+  return { text: text.trim(), marks: [], query };
+}
+
+/** What contradicts a wrong comparison. @type {(film: Film, query: Query) => string} */
+function truthAbout(film, { posts, relation }) {
+  const [earlier, later] = posts.toSorted((a, b) => a.event - b.event);
+  if (later.seen.includes(earlier)) return sighting(film, later, 'had', earlier);
+
+  const claimsCause = relation?.startsWith('happened');
+  if (!claimsCause || happenedBefore(earlier, later)) {
+    return `a chain of messages leads from ${quoted(earlier)} to ${quoted(later)}`;
+  }
+
+  const [cause, effect] = relation === 'happened after' ? posts.toReversed() : posts;
+  return sighting(film, effect, "hadn't", cause);
+}
+
 /** @type {(cause: Post, effect: Post) => boolean} */
 function happenedBefore(cause, effect) {
   const past = new Set(effect.seen);
@@ -112,30 +137,9 @@ function happenedBefore(cause, effect) {
   return past.has(cause);
 }
 
-/** @type {(chat: Conversation, query: Query) => Harm} */
-function falseClaim({ film }, query) {
-  const [first, second] = query.posts;
-  const [earlier, later] = query.posts.toSorted((a, b) => a.event - b.event);
-  const [cause, effect] = query.relation === 'happened after' ? [second, first] : [first, second];
-  const claimsCause = query.relation?.startsWith('happened');
-
-  let truth = `${nameOf(film, effect.node)} hadn't seen ${quoted(cause)} when it posted ${quoted(effect)}`;
-  if (later.seen.includes(earlier)) {
-    truth = `${nameOf(film, later.node)} had seen ${quoted(earlier)} when it posted ${quoted(later)}`;
-  } else if (happenedBefore(earlier, later) || !claimsCause) {
-    truth = `a chain of messages leads from ${quoted(earlier)} to ${quoted(later)}`;
-  }
-
-  const stamps =
-    first.stamp && second.stamp
-      ? ` ${stampsOf({ post: first, stamp: first.stamp }, { post: second, stamp: second.stamp })}`
-      : '';
-  return {
-    text: `${nameOf(film, query.node)} says that ${claimOf(query)}, but ${truth}.${stamps}`,
-    marks: [],
-    query,
-  };
-}
+/** @type {(film: Film, post: Post, had: 'had' | "hadn't", other: Post) => string} */
+const sighting = (film, post, had, other) =>
+  `${nameOf(film, post.node)} ${had} seen ${quoted(other)} when it posted ${quoted(post)}`;
 
 /** A comparison's response, in words. @type {(query: Query) => string} */
 export const claimOf = ({ posts: [first, second], relation }) =>

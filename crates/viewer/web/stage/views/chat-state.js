@@ -1,4 +1,5 @@
 /** Finds a chat node's clock and its posts, whatever the node calls them. */
+import { wrongBy } from '../../links.js';
 import { visible } from '../../words.js';
 import { body } from '../film.js';
 
@@ -9,6 +10,8 @@ import { body } from '../film.js';
  */
 
 const CLOCK_NAME = /clock|lamport|vector|counter|^time(stamp)?$/i;
+/** No counter in a simulated run gets this far. */
+const EPOCH_MIN_MS = 1e6;
 
 /**
  * Returns a function that gives a node's clock after an event, or '' if it has none. The clock is
@@ -59,6 +62,38 @@ function vectorText(rows, nodes) {
     return Number(row?.[1] ?? 0);
   });
   return `[${counts}]`;
+}
+
+/**
+ * Returns a function that gives the wall clock of an event's node, if that is what stamped all of
+ * these posts.
+ * @type {(film: Film, posts: { event: number, stamp: string }[]) =>
+ * ((event: number) => string) | undefined}
+ */
+export function wallClockReader({ run }, posts) {
+  /** @type {(event: number) => number} */
+  const elapsedMs = event => Math.floor((run.trace.events.at[event] + wrongBy(run, event)) / 1e6);
+
+  const epochs = new Set(posts.map(post => Number(post.stamp) - elapsedMs(post.event)));
+  const [epoch] = epochs;
+
+  const isWallClock = epochs.size === 1 && epoch >= EPOCH_MIN_MS;
+  return isWallClock ? event => `${epoch + elapsedMs(event)}` : undefined;
+}
+
+/**
+ * Returns a function that drops the leading digits that all long timestamps share, so that
+ * 1000000047 becomes …047.
+ * @type {(stamps: string[]) => (stamp: string) => string}
+ */
+export function abbreviator(stamps) {
+  const long = stamps.filter(it => /^\d{7,}$/.test(it));
+
+  let prefix = long[0]?.slice(0, -3) ?? '';
+  while (!long.every(it => it.startsWith(prefix))) prefix = prefix.slice(0, -1);
+
+  return stamp =>
+    prefix.length > 1 && long.includes(stamp) ? `…${stamp.slice(prefix.length)}` : stamp;
 }
 
 /**

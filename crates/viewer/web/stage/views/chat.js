@@ -1,7 +1,7 @@
 /**
  * A film of the chat workload, in the picture of the lesson on time. Each server is a column: its
  * events run downwards, each with the node's own clock, and end in its chat window. An argument is
- * the name of the clock to show.
+ * the name of the clock to show, `numbers` to add the message number behind each word, or `tall`.
  */
 import { fitted, textWidth, wrapped } from '../../text.js';
 import { eventAt, flying, isGone, nameOf, progress } from '../film.js';
@@ -36,6 +36,7 @@ const RADIUS = 12;
 const CAPTION_LINE = 18;
 /** Beyond these, the events scroll and a window leaves posts out. */
 const ROWS_MAX = 12;
+const TALL_ROWS_MAX = 30;
 const SLOTS_MAX = 6;
 
 /** @type {(setting: Setting) => Drawing} */
@@ -45,10 +46,13 @@ export const chat = setting =>
 /** @type {(setting: Setting) => Drawing} */
 function columns({ film, width, args, isWhole }) {
   const chat = new Conversation(film, args);
-  const dots = inRows(shownEvents(chat));
+  const end = eventAt(film, film.header.end);
+  const dots = inRows(shownEvents(chat).filter(event => event.id <= end));
 
   const allRows = Math.max(3, ...dots.map(dot => dot.row + 1));
-  const rows = isWhole ? allRows : Math.min(allRows, ROWS_MAX);
+  const rows = isWhole
+    ? allRows
+    : Math.min(allRows, args.includes('tall') ? TALL_ROWS_MAX : ROWS_MAX);
   const step = Math.max(28, Math.min(46, 240 / rows));
   const slots = Math.max(2, Math.min(SLOTS_MAX, chat.posts.length));
 
@@ -68,24 +72,33 @@ function columns({ film, width, args, isWhole }) {
 
   /** @type {(harm?: Harm) => string[]} */
   const caption = harm => (harm ? wrapped(`✗ ${harm.text}`, width - 8, 13) : []);
-  const moments = [...dots.map(dot => dot.id), eventAt(film, film.header.end)];
-  const lines = Math.max(...moments.map(event => caption(harmAt(chat, event)).length));
+  const lines = Math.max(0, ...chat.events.map(({ id }) => caption(harmAt(chat, id)).length));
+
+  const numbers = chat.posts.map(post => `“${post.text}” is message ${post.number}.`).join(' ');
+  const legend = args.includes('numbers') && numbers ? wrapped(numbers, width - 8, 13) : [];
 
   return {
-    height: bottom + (lines && lines * CAPTION_LINE + 8),
-    draw(sheet, now) {
+    height: bottom + (lines + legend.length) * CAPTION_LINE + 8,
+    draw(sheet, moment) {
+      const now = { ...moment, event: Math.min(moment.event, chat.end) };
       const harm = harmAt(chat, now.event);
 
-      for (let node = 0; node < film.states.nodes; node++)
+      for (let node = 0; node < film.states.nodes; node++) {
         drawServer(sheet, layout, node, now, harm);
+      }
       drawEvents(sheet, layout, now, harm);
 
-      caption(harm).forEach((line, nth) => {
-        const style = /** @type {const} */ ({ size: 13, fill: 'bad', anchor: 'middle' });
-        sheet.text('text', width / 2, bottom + 16 + nth * CAPTION_LINE, line, style);
-      });
+      drawLines(sheet, caption(harm), [width / 2, bottom + 16], 'bad');
+      drawLines(sheet, legend, [width / 2, bottom + 16 + lines * CAPTION_LINE], 'muted');
     },
   };
+}
+
+/** @type {(sheet: Sheet, lines: string[], at: number[], fill: string) => void} */
+function drawLines(sheet, lines, [x, y], fill) {
+  lines.forEach((line, nth) => {
+    sheet.text('text', x, y + nth * CAPTION_LINE, line, { size: 13, fill, anchor: 'middle' });
+  });
 }
 
 /**
@@ -218,7 +231,7 @@ function drawEvents(sheet, layout, now, harm) {
 }
 
 /** @type {(sheet: Sheet, layout: Layout, dot: Dot, at: number[], harm?: Harm) => void} */
-function drawLocalEvent(sheet, { width }, { kind, post, query, clock }, [x, y], harm) {
+function drawLocalEvent(sheet, { chat, width }, { kind, post, query, clock }, [x, y], harm) {
   if (post) {
     const text = `${post.text} ${post.stamp}`.trim();
     const half = textWidth(text) / 2 + 8;
@@ -230,12 +243,10 @@ function drawLocalEvent(sheet, { width }, { kind, post, query, clock }, [x, y], 
       RADIUS,
     );
   } else if (query?.relation) {
-    const look =
-      harm?.query === query ? { stroke: 'bad', fill: 'bad-band', ink: 'bad' } : { stroke: 'edge' };
-    pill(sheet, x, y, `${harm?.query === query ? '✗ ' : ''}${claimOf(query)}`, {
-      ...look,
-      within: width,
-    });
+    const isWrong = harm?.query === query;
+    const look = isWrong ? { stroke: 'bad', fill: 'bad-band', ink: 'bad' } : { stroke: 'edge' };
+    const text = `${isWrong ? '✗ ' : ''}${nameOf(chat.film, query.node)}: ${claimOf(query)}`;
+    pill(sheet, x, y, text, { ...look, within: width });
   } else if (kind === 'crash') {
     pill(sheet, x, y, 'crash', { stroke: 'bad', ink: 'bad', within: width });
   } else {

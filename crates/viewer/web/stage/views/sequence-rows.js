@@ -138,6 +138,8 @@ export function rows(film, all, x, width) {
     const crashRow = crashed.get(line.to) ?? -1;
     if (isEnd && line.isLost) {
       line.lands = Math.max(line.row, crashRow);
+      // The restart must come below the message that the crash has swallowed.
+      busy.set(line.to ?? '', Math.max(busy.get(line.to ?? '') ?? 0, line.lands));
       continue;
     }
     if (isEnd) {

@@ -15,6 +15,8 @@ import { lines, rows } from './sequence-rows.js';
 
 const HEAD = 46,
   PEOPLE_MAX = 4;
+/** With the argument `tall`, the rows only scroll beyond this height. */
+const TALL = 1100;
 /** How far from its lane a message ends that is lost to a crash, to stay clear of the note. */
 const BESIDE_CRASH = 44;
 
@@ -54,7 +56,7 @@ function lanesOf(film, all) {
 
 /** @type {(setting: Setting, all: Line[], lanes: string[]) => Drawing} */
 function diagram(setting, shown, lanes) {
-  const { film, width, memory, isWhole } = setting;
+  const { film, width, args, memory, isWhole } = setting;
   const nodes = Array.from({ length: film.states.nodes }, (_, node) => nameOf(film, node));
   const needs = lanes.map(name => textWidth(name) + (nodes.includes(name) ? 12 : 2));
   const spare = (width - 8 - needs.reduce((a, b) => a + b, 0)) / lanes.length;
@@ -72,7 +74,8 @@ function diagram(setting, shown, lanes) {
     const drop = !row[0].to ? 0 : Math.min(...ends) > 1 ? 30 : Math.max(...ends) > 1 ? 12 : 0;
     return { lines: row, top: bottom, bottom: (bottom += (row[0].to ? 27 : 23) + drop), drop };
   });
-  const fitting = Math.max(200, Math.min(bottom + 4, width < NARROW ? 410 : 440));
+  const most = args.includes('tall') ? TALL : width < NARROW ? 410 : 440;
+  const fitting = Math.max(200, Math.min(bottom + 4, most));
   const room = isWhole ? bottom + 4 : memory.first(`sequence ${width}`, fitting);
   return {
     height: HEAD + room,
