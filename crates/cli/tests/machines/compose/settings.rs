@@ -114,6 +114,78 @@ not timeout 1 cat /first
 }
 
 #[test]
+fn a_named_pipe_releases_whoever_waited_when_the_other_end_came_and_went() {
+    let script = r#"
+rm -f /pipe /released; mkfifo /pipe
+visit() {
+  sleep 1; not test -e /released
+  eval "$1"
+  sleep 1; is "$(cat /released)" "$2"; rm /released
+}
+
+(true > /pipe; printf w >> /released) &
+visit 'true < /pipe' w
+(true < /pipe; printf r >> /released) &
+visit 'true > /pipe' r
+
+for _ in 1 2; do (true > /pipe; printf w >> /released) & done
+visit 'true < /pipe' ww
+for _ in 1 2; do (true < /pipe; printf r >> /released) & done
+visit 'true > /pipe' rr
+"#;
+
+    probed("pipe-visits", "services: { probe: { <<: *probe } }", &[], "", script)
+        .sim("", 0, &["passed"]);
+}
+
+#[test]
+fn a_named_pipe_does_not_release_whoever_came_too_late() {
+    let script = r#"
+rm -f /pipe /first /late; mkfifo /pipe
+
+(true > /pipe; touch /first) &
+(sleep 1; true < /pipe; true > /pipe; touch /late) &
+sleep 2; rm /first; not test -e /late
+true < /pipe; sleep 1; rm /late
+
+(true < /pipe; touch /first) &
+(sleep 1; true > /pipe; true < /pipe; touch /late) &
+sleep 2; rm /first; not test -e /late
+true > /pipe; sleep 1; rm /late
+
+(exec < /pipe; sleep 1; read word; echo "re:$word" > /pipe) &
+sleep 1; echo hi > /pipe
+read word < /pipe
+is "$word" re:hi
+"#;
+
+    probed("pipe-latecomers", "services: { probe: { <<: *probe } }", &[], "", script)
+        .sim("", 0, &["passed"]);
+}
+
+#[test]
+fn a_reader_in_one_service_releases_the_writers_in_two_others() {
+    let compose = r#"
+services:
+  sender:
+    <<: *site
+    command: sh -c 'rm -f /data/released; mkfifo /data/pipe; httpd;
+      true > /data/pipe; printf w >> /data/released; sleep 999'
+    scale: 2
+    volumes: ["data:/data"]
+  probe: { <<: *probe, volumes: ["./probe.sh:/probe.sh:ro", "data:/data:ro"] }
+volumes: { data: }
+"#;
+    let script = r#"
+sleep 2; not test -e /data/released
+true < /data/pipe
+sleep 1; is "$(cat /data/released)" ww
+"#;
+
+    probed("pipe-writers", compose, &["sender"], "", script).sim("", 0, &["passed"]);
+}
+
+#[test]
 fn a_named_pipe_connects_two_services() {
     let compose = r#"
 services:

@@ -35,14 +35,35 @@ pub(super) fn open(kernel: &mut Kernel, call: &Call, path: PathArg) -> Result {
 pub(super) fn open_named_pipe(kernel: &mut Kernel, call: &Call) -> Result {
     let Some(pipe) = &call.progress.pipe else { return Ok(Outcome::Continue) };
 
-    let other_end = pipe.has_partner()?.then(|| pipe.open_other_end()).transpose()?;
-    if other_end.is_some() || is_interrupted(kernel, call)? {
-        kernel.threads.execute(call)?;
-        return Ok(Outcome::Continue);
+    if !pipe.has_partner()? {
+        if is_interrupted(kernel, call)? {
+            kernel.threads.execute(call)?;
+            return Ok(Outcome::Continue);
+        }
+
+        kernel.expect_other_machines(pipe.device()?);
+        return Ok(Outcome::Block);
     }
 
-    kernel.expect_other_machines(pipe.device()?);
-    Ok(Outcome::Block)
+    // These have begun to wait after this thread's partner had left, or wait for another pipe.
+    let mut still_waiting = Vec::new();
+    for thread in kernel.threads.all.values() {
+        if let Some(other) = &thread.progress.pipe
+            && !other.has_partner()?
+        {
+            still_waiting.push(thread.tid);
+        }
+    }
+
+    let other_end = pipe.open_other_end()?;
+    kernel.threads.execute(call)?;
+    drop(other_end);
+
+    let threads = kernel.threads.all.values_mut().filter(|it| still_waiting.contains(&it.tid));
+    for other in threads.filter_map(|thread| thread.progress.pipe.as_mut()) {
+        other.forget_stand_in()?;
+    }
+    Ok(Outcome::Continue)
 }
 
 /// Containers log to `/proc/1/fd/1`, but a machine's PID 1 is its supervisor. This opens the
