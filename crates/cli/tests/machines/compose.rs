@@ -12,6 +12,8 @@ mod own_container;
 mod settings;
 #[path = "compose/storage.rs"]
 mod storage;
+#[path = "compose/workers.rs"]
+mod workers;
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -19,6 +21,7 @@ use std::process::Command;
 use super::{SPLITBRAIN, folder, told};
 
 const IMAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/machines/compose/image.py");
+const RACES: &str = "sim system.toml --threads 1 --only-races";
 
 struct Project {
     here: PathBuf,
@@ -73,4 +76,10 @@ impl Project {
         }
         text
     }
+}
+
+/// Adds a CGI script to `./site`.
+fn script(project: &Project, name: &str, body: &str) {
+    let respond = "printf 'Content-Type: text/plain\\r\\n\\r\\nok'";
+    project.write(&format!("site/cgi-bin/{name}"), &format!("#!/bin/sh\n{body}\n{respond}\n"));
 }

@@ -1,9 +1,9 @@
 //! Volumes and bind mounts are one file system for every container that mounts them.
 
-use super::Project;
+use super::workers::with_workers;
+use super::{Project, RACES, script};
 
 const CALM: &str = "--no-races";
-const RACES: &str = "sim system.toml --threads 1 --only-races";
 
 /// `app` runs the scripts in `./site/cgi-bin`, and `files` serves what they leave in `/data`.
 fn two_services(name: &str, source: &str, settings: &str, system: &str) -> Project {
@@ -27,11 +27,6 @@ volumes: {{ data: }}
 "#
     );
     Project::new(name, &compose, &["app", "files"], system)
-}
-
-fn script(project: &Project, name: &str, body: &str) {
-    let respond = "printf 'Content-Type: text/plain\\r\\n\\r\\nok'";
-    project.write(&format!("site/cgi-bin/{name}"), &format!("#!/bin/sh\n{body}\n{respond}\n"));
 }
 
 const UPLOAD_AND_READ: &str = r#"clients.visitor.requests = [
@@ -240,49 +235,10 @@ volumes: { data: }
     project.sim(CALM, 0, &["passed"]);
 }
 
-/// `app` runs a script for each request, and two instances of `worker` run another every second.
-fn with_workers(name: &str, request: &str, work: &str) -> Project {
-    let compose = r#"
-services:
-  app:
-    image: box
-    command: httpd -f -h /site
-    expose: ["80"]
-    restart: always
-    volumes: ["./site:/site:ro", "data:/data"]
-  worker:
-    image: box
-    command: sh -c "mkdir -p /data/new; cd /data; while sleep 1; do . /site/source; done"
-    restart: always
-    scale: 2
-    volumes: ["./site:/site:ro", "data:/data"]
-volumes: { data: }
-"#;
-    let system = r#"
-races.days = false
-clients.visitor.requests = [{ post = "{app}/cgi-bin/order?{unique}" }]
-"#;
-    let project = Project::new(name, compose, &["app", "worker"], system);
-    script(&project, "order", &format!("cd /data; {request}"));
-    project.write("site/source", work);
-    project
-}
-
-#[test]
-fn workers_that_poll_a_directory_must_claim_its_files() {
-    let order = "echo $QUERY_STRING > $$.part && mv $$.part new/$$ || exit 1";
-    let ship = "read id < $job && echo $id >> shipped.txt && rm $job";
-    let each = |work: &str| format!("for job in new/*; do [ -e $job ] && {work}; done");
-    let claim = format!("mv $job $HOSTNAME && job=$HOSTNAME && {ship}");
-
-    with_workers("unclaimed", order, &each(ship)).run(RACES, 1, &["two instances pick up"]);
-    with_workers("claimed", order, &each(&claim)).run(RACES, 0, &["passed"]);
-}
-
 #[test]
 fn a_time_in_a_line_does_not_hide_its_other_words() {
     let number = "n=$(cat invoices.csv | wc -l); echo $n,$QUERY_STRING,$(date +%T) >> invoices.csv";
-    with_workers("invoices", number, ":").run(RACES, 1, &["RACE-DATA"]);
+    with_workers("invoices", "data", number, "sleep 999").run(RACES, 1, &["RACE-DATA"]);
 }
 
 #[test]

@@ -107,7 +107,7 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
     let step = &steps[position];
     let mut kinds = vec![PairKind::Twice, PairKind::Users];
     if let Some(background) = &step.background {
-        let poller = background.poll.as_ref().map(|it| &system.programs[it.from]);
+        let poller = background.poll.as_ref().map(|it| &system.programs[it.program()]);
         kinds.extend(poller.filter(|it| it.hosts.len() > 1).map(|_| PairKind::Timers));
         kinds.push(PairKind::Background);
     }

@@ -74,8 +74,25 @@ pub struct Background {
     pub(crate) quiet: u64,
     /// The same, once the work has started.
     pub pause: u64,
-    /// The periodic call that finds the work.
-    pub poll: Option<CallKind>,
+    pub poll: Option<Poll>,
+}
+
+/// How a worker finds its work.
+#[derive(Clone)]
+pub enum Poll {
+    /// With this periodic call.
+    Call(CallKind),
+    /// This program looks at shared storage, which may leave no call.
+    Storage(ProgramId),
+}
+
+impl Poll {
+    pub(crate) const fn program(&self) -> ProgramId {
+        match self {
+            Self::Call(kind) => kind.from,
+            Self::Storage(program) => *program,
+        }
+    }
 }
 
 impl Step {

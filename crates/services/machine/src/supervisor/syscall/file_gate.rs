@@ -16,7 +16,7 @@ use super::handler::descriptor;
 use super::paths::{self, PathArg};
 use crate::sqlite::{JOURNAL, WAL};
 use crate::supervisor::abi::{int, size};
-use crate::supervisor::clock::MICROSECOND;
+use crate::supervisor::clock::{MICROSECOND, MILLISECOND};
 use crate::supervisor::descriptor::Descriptor;
 use crate::supervisor::kernel::Kernel;
 use crate::supervisor::storage::is_data_file;
@@ -29,6 +29,8 @@ const JOURNAL_HEADER_MIN: u64 = 512;
 
 /// Writes to a shared file that are further apart than this belong to different pieces of work.
 const CHUNK_GAP_MAX: u64 = 50 * MICROSECOND;
+/// A thread's listings that are closer together than this belong to one search, as in `find`.
+const SEARCH_GAP_MAX: u64 = MILLISECOND;
 
 #[derive(Default)]
 pub(crate) struct FileGate {
@@ -38,6 +40,8 @@ pub(crate) struct FileGate {
     written: BTreeSet<PathBuf>,
     /// Whether each directory of a bind mount was empty when it was first listed.
     was_empty: BTreeMap<PathBuf, bool>,
+    /// When each thread that is searching last listed a directory.
+    searches: BTreeMap<Tid, u64>,
     last: Option<FileOperation>,
     /// When a thread last wrote to a file, or was allowed to.
     last_write: u64,
@@ -86,6 +90,7 @@ impl FileGate {
 
     pub(crate) fn forget_threads(&mut self) {
         self.stopped.clear();
+        self.searches.clear();
     }
 
     fn operation(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
@@ -117,6 +122,7 @@ impl FileGate {
     }
 
     /// A worker may poll a directory for jobs. One that has files of the host is source code.
+    /// A search only stops at its first directory.
     fn on_list(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
         kernel.storage.as_ref()?;
         let directory = descriptor(kernel, call, call.args[0]).ok()?;
@@ -132,7 +138,14 @@ impl FileGate {
         let is_empty = || fs::read_dir(&path).is_ok_and(|entries| entries.flatten().all(is_hidden));
         let is_data = !kernel.metadata.is_shared_view(device)
             || *self.was_empty.entry(path.clone()).or_insert_with(is_empty);
-        is_data.then_some(FileOperation { verb: FileVerb::List, path })
+        if !is_data {
+            return None;
+        }
+
+        let now = kernel.clock.now;
+        self.searches.retain(|_, last| now <= *last + SEARCH_GAP_MAX);
+        let is_new_search = self.searches.insert(call.tid, now).is_none();
+        is_new_search.then_some(FileOperation { verb: FileVerb::List, path })
     }
 
     fn on_read(&mut self, kernel: &Kernel, call: &Call, fd: u64) -> Option<FileOperation> {
@@ -223,5 +236,7 @@ fn is_private(kernel: &Kernel, device: u64, path: &Path) -> bool {
 }
 
 fn is_ignored(path: &Path) -> bool {
-    !is_data_file(path) || path.extension().is_some_and(|extension| extension == "log")
+    let is_device = path.parent() == Some(Path::new("/dev"));
+    let is_log = path.extension().is_some_and(|extension| extension == "log");
+    is_device || is_log || !is_data_file(path)
 }

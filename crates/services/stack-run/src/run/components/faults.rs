@@ -215,8 +215,7 @@ impl<'a> FaultInjector<'a> {
                 world.start_in_order(host);
                 Some((host, None))
             }
-            Undo::Resume(host) if world.hosts[host].paused_until.take().is_some() => {
-                world.backend.signal(host, Signal::Resume);
+            Undo::Resume(host) if world.resume(host) => {
                 world.record.log(host, EntryKind::Resumed);
                 Some((host, Some(Ending::Resumed)))
             }

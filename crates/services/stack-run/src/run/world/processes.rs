@@ -202,6 +202,21 @@ impl World<'_> {
         self.backend.initialize_disk(host, server.as_ref(), launch)
     }
 
+    /// Stops a program until it is resumed, after about this long. Its clocks go on.
+    pub(crate) fn pause(&mut self, host: HostId, time: u64) {
+        self.hosts[host].paused_until = Some(self.after(time));
+        self.backend.signal(host, Signal::Pause);
+    }
+
+    /// Returns whether the program was paused.
+    pub(crate) fn resume(&mut self, host: HostId) -> bool {
+        let was_paused = self.hosts[host].paused_until.take().is_some();
+        if was_paused {
+            self.backend.signal(host, Signal::Resume);
+        }
+        was_paused
+    }
+
     /// Stops a program and its monotonic clock until it is woken.
     pub(crate) fn suspend(&mut self, host: HostId) {
         self.hosts[host].paused_until = Some(self.now());

@@ -57,11 +57,10 @@ pub(super) fn hit(
     }
     let (loss, cause, effect) = match fault.kind {
         FaultKind::Pause => {
-            world.hosts[host].paused_until = Some(world.after(time));
             if let Some(to) = unsent {
                 world.network.delay_last(to, time);
             }
-            world.backend.signal(host, Signal::Pause);
+            world.pause(host, time);
             world.record.log(host, EntryKind::Paused);
             return Some((host, FaultEffect::Paused { time }, Undo::Resume(host)));
         }

@@ -7,6 +7,7 @@ use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::{OVER_A_SECOND, TrialRun};
 use crate::races::points::{Cut, Moment, Point};
+use crate::races::step::{Background, Poll};
 use crate::races::trial::{A, B, JobFate, RESUME_MINUTES, Schedule};
 use crate::record::footprint::target;
 use crate::record::{Call, CallKind, EntryKind, TrialEvent};
@@ -154,11 +155,22 @@ impl TrialRun<'_, '_, '_> {
         let Some(work) = self.driver.steps[self.pair.steps[A]].background.clone() else {
             return Ok(());
         };
-        let Some(hosts) =
-            work.poll.as_ref().map(|it| &self.driver.run.system.programs[it.from].hosts)
-        else {
-            return Ok(());
-        };
+        let Some(poll) = &work.poll else { return Ok(()) };
+        let hosts = &self.driver.run.system.programs[poll.program()].hosts;
+
+        match poll {
+            Poll::Call(kind) => self.hold_polls(hosts, kind, &work, point),
+            Poll::Storage(_) => self.pause_pollers(hosts, &work, point),
+        }
+    }
+
+    fn hold_polls(
+        &mut self,
+        hosts: &[HostId],
+        poll: &CallKind,
+        work: &Background,
+        point: Option<&Point>,
+    ) -> Result<(), Halt> {
         let id = self.start(A);
         self.finish(A, id)?;
         let (Driver { run, activity, .. }, pause) = (&mut *self.driver, work.pause.min(SECOND));
@@ -173,7 +185,7 @@ impl TrialRun<'_, '_, '_> {
         };
         let end = run.world.after(work.quiet);
         while run.world.now() < end {
-            run.holds.traps = vec![gate(work.poll.clone(), None)];
+            run.holds.traps = vec![gate(Some(poll.clone()), None)];
             run.until(work.quiet, |run| hosts.iter().all(|it| !held_by(run, *it).is_empty()))?;
             run.holds.traps.splice(0..0, point.map(|it| trap(it, Some(hosts[0]), Action::HoldOne)));
             for &host in hosts.iter().chain(point.map(|_| &hosts[0])) {
@@ -183,6 +195,41 @@ impl TrialRun<'_, '_, '_> {
             }
         }
         Ok(())
+    }
+
+    /// An instance has already found the job when it makes its first call about it, so holding that
+    /// call would make even the reference race. Instead, all are paused until their poll is due.
+    fn pause_pollers(
+        &mut self,
+        hosts: &[HostId],
+        work: &Background,
+        point: Option<&Point>,
+    ) -> Result<(), Halt> {
+        let world = &mut self.driver.run.world;
+        let running = hosts.iter().copied().filter(|host| world.hosts[*host].is_running);
+        let (servers, workers): (Vec<_>, Vec<_>) = running.partition(|host| world.listens(*host));
+        for host in workers {
+            world.pause(host, 0);
+        }
+
+        // If there is no response, the request itself is waiting for a worker.
+        let (id, patience) = (self.start(A), self.patience(A));
+        let Driver { run, activity, .. } = &mut *self.driver;
+        if run.until(patience, |run| has_response(run, id))? {
+            for host in servers {
+                run.world.pause(host, 0);
+            }
+            run.advance(work.quiet)?;
+        }
+
+        run.holds.traps.extend(point.map(|point| trap(point, Some(hosts[0]), Action::HoldOne)));
+        for &host in hosts {
+            run.world.resume(host);
+            activity.settle(run, work.pause.clamp(HOLD_MAX, SECOND))?;
+        }
+
+        self.release();
+        self.finish(A, id)
     }
 
     fn lag(&mut self) -> Result<(), Halt> {
