@@ -247,6 +247,11 @@ impl<N: OpaqueNode> Context<N> {
         self.now
     }
 
+    /// Like [`now`](Self::now), but doesn't count as reading the clock.
+    pub(crate) const fn peek_now(&self) -> Time {
+        self.now
+    }
+
     /// Reads the node's wall clock, which may be skewed and may jump forward or backward.
     pub const fn wall(&mut self) -> Time {
         self.clock_read = true;

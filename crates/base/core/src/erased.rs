@@ -8,12 +8,24 @@
 //! every handler call allocates, so prefer the concrete node type for long runs.
 
 use std::any::Any;
+use std::cell::Cell;
 use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::{Api, Context, Data, Disk, Effect, Node, NodeId, RequestId, Shapes};
+use crate::{Api, Context, Data, Disk, Effect, Node, NodeId, RequestId, Shapes, Time};
+
+std::thread_local! {
+    static LATEST_HANDLER: Cell<(NodeId, Time)> = const { Cell::new((NodeId(0), Time::ZERO)) };
+}
+
+/// The node and the time of the handler that an [`Erased`] node is running on this thread.
+///
+/// The guide uses it to place a reader's rule in a run, even in a function that has no context.
+pub fn running_handler() -> (NodeId, Time) {
+    LATEST_HANDLER.get()
+}
 
 /// A node whose type can be erased. The bounds, which any plain data satisfies, allow its messages
 /// and timers to be shared between threads.
@@ -259,6 +271,8 @@ struct Typed<'a, N: Erasable> {
 
 impl<'a, N: Erasable> Typed<'a, N> {
     fn new(erased: &'a mut Context<Erased<N::Api>>) -> Self {
+        LATEST_HANDLER.set((erased.id(), erased.peek_now()));
+
         let disk = erased.disk.0.take().map_or_else(N::Disk::default, |disk| {
             let disk: Box<dyn Any> = disk;
             *disk.downcast::<N::Disk>().expect("a node gets only its own disk")

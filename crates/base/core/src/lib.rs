@@ -62,7 +62,7 @@ pub use caught::{caught, file_of, foresee_panics, last_panic, with_hidden_panics
 pub use context::{After, Choices, Context, Effect, Peers};
 pub use digest::Fingerprint;
 pub use disk::{Change, Damage, Disk, Wal};
-pub use erased::{Erasable, Erased, ErasedData, ErasedDisk, Start};
+pub use erased::{Erasable, Erased, ErasedData, ErasedDisk, Start, running_handler};
 pub use error_code::ErrorCode;
 pub use fault::{
     ClockFault, Cut, CutMode, DiskFault, DiskLoss, Fault, FaultKind, Injection, LinkFault, Moment,

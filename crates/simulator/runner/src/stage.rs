@@ -111,6 +111,7 @@ pub fn film(program: &Program, order: &str) -> Result<Vec<u8>> {
             has_fields: play.fields,
             has_shapes: false,
             is_judged: true,
+            is_recorded: true,
         };
         timed(program.subject()?, recipe, staging, &[])?
     } else {
@@ -131,6 +132,23 @@ pub fn film(program: &Program, order: &str) -> Result<Vec<u8>> {
     Ok([&length.to_le_bytes()[..], header.as_bytes(), &trace].concat())
 }
 
+/// Runs a script without recording it. The guide attacks a reader's rule with hundreds of these.
+///
+/// # Errors
+/// When the script is malformed, or the node cannot play it.
+pub fn trial(program: &Program, script: &str) -> Result<Value> {
+    let subject = program.subject()?;
+    let plan = Plan::new(subject, &Script::parse(script)?, &Play::default())?;
+    let Staged { run, .. } = staged(subject, plan.recipe.clone(), plan.staging())?;
+
+    let findings: Vec<&str> = run.verdict.findings.iter().map(|finding| &*finding.id).collect();
+    Ok(json!({
+        "findings": findings,
+        "successes": run.metrics.ok,
+        "messages": run.metrics.messages,
+    }))
+}
+
 impl Play {
     /// The moves, each later than the one before.
     fn moves(&self, nodes: u16) -> Result<Vec<(Time, Move)>> {
@@ -148,34 +166,85 @@ impl Play {
 
 /// Plays the script of a figure in the simulator.
 fn scripted(subject: &dyn Subject, script: &Script, play: &Play) -> Result<(Value, Vec<u8>)> {
-    let mut deployment = deployed::made(subject.deployments(), &script.changes)?;
-    let sliders = deployment.as_mut().map(|it| deployed::slide(it, &script.sliders, &play.set));
-    let sliders = sliders.transpose()?.unwrap_or_default();
-    let recipe = cluster(subject, script, deployment.as_ref(), play)?;
-    let (nodes, has_load) = (recipe.config.nodes, deployment.is_some_and(|it| it.load.is_some()));
-    let own = play.moves(script.nodes_max())?;
-    let is_before = |at: Time| own.first().is_none_or(|(first, _)| at < *first);
-    let given = script.moves.iter().filter(|(at, _)| is_before(*at)).map(|(at, text)| (at, text));
-    let texts = given.chain(own.iter().zip(&play.moves).map(|((at, _), (_, text))| (at, text)));
-    // A slider may have taken the node of a move away.
-    let moves = texts.filter_map(|(at, text)| Some((*at, Move::parse(text, nodes).ok()?)));
-    let moves: Vec<(Time, Move)> = moves.collect();
-    let is_finished = has_load || moves.iter().any(|(_, made)| *made == Move::Finish);
-    let until = own.last().map_or(script.end, |(at, _)| *at).max(play.until);
-    let until = (!is_finished).then_some(until.min(Time::ZERO + ms(MILLIS_MAX)));
-    let majority = play.quorum.or(script.quorum).map(|it| it.clamp(1, nodes));
-    let reads = script.requests.iter().filter(|text| text.starts_with("read"));
-    let last = reads.map(|text| subject.read_request(text)).collect::<Result<Vec<_>, _>>()?;
-    let (has_fields, has_shapes, is_judged) =
-        (play.fields, !script.show.is_empty(), !play.unjudged);
-    let staging =
-        Staging { moves: &moves, until, majority, last: &last, has_fields, has_shapes, is_judged };
-    let (mut header, trace) = timed(subject, recipe, staging, &script.meters)?;
-    let told = script.paragraphs.iter().filter(|(at, _)| is_before(*at));
+    let plan = Plan::new(subject, script, play)?;
+    let staging = Staging {
+        has_fields: play.fields,
+        has_shapes: !script.show.is_empty(),
+        is_judged: !play.unjudged,
+        is_recorded: true,
+        ..plan.staging()
+    };
+    let (mut header, trace) = timed(subject, plan.recipe.clone(), staging, &script.meters)?;
+
+    let told = script.paragraphs.iter().filter(|(at, _)| plan.follows_script_at(*at));
+    let is_finished = plan.until.is_none();
     header["paragraphs"] = json!(told.collect::<Vec<_>>());
     header["told"] = json!(if is_finished { header["end"].clone() } else { json!(script.end) });
-    header["sliders"] = json!(sliders);
+    header["sliders"] = json!(plan.sliders);
     Ok((header, trace))
+}
+
+/// The run that a script and the reader's moves describe.
+struct Plan {
+    recipe: Recipe,
+    moves: Vec<(Time, Move)>,
+    /// The time of the reader's first move.
+    first_own_move: Option<Time>,
+    until: Option<Time>,
+    majority: Option<u16>,
+    last_requests: Vec<Value>,
+    sliders: Vec<deployed::Slider>,
+}
+
+impl Plan {
+    fn new(subject: &dyn Subject, script: &Script, play: &Play) -> Result<Self> {
+        let mut deployment = deployed::made(subject.deployments(), &script.changes)?;
+        let sliders = deployment.as_mut().map(|it| deployed::slide(it, &script.sliders, &play.set));
+        let sliders = sliders.transpose()?.unwrap_or_default();
+        let recipe = cluster(subject, script, deployment.as_ref(), play)?;
+        let nodes = recipe.config.nodes;
+        let has_load = deployment.is_some_and(|it| it.load.is_some());
+
+        let own = play.moves(script.nodes_max())?;
+        let first_own_move = own.first().map(|(at, _)| *at);
+        let is_before = |at: Time| first_own_move.is_none_or(|first| at < first);
+        let given = script.moves.iter().filter(|(at, _)| is_before(*at));
+        let own_texts = own.iter().zip(&play.moves).map(|((at, _), (_, text))| (at, text));
+        let texts = given.map(|(at, text)| (at, text)).chain(own_texts);
+        // A slider may have taken the node of a move away.
+        let moves = texts.filter_map(|(at, text)| Some((*at, Move::parse(text, nodes).ok()?)));
+        let moves: Vec<(Time, Move)> = moves.collect();
+
+        let is_finished = has_load || moves.iter().any(|(_, made)| *made == Move::Finish);
+        let until = own.last().map_or(script.end, |(at, _)| *at).max(play.until);
+        let until = (!is_finished).then_some(until.min(Time::ZERO + ms(MILLIS_MAX)));
+
+        let majority = play.quorum.or(script.quorum).map(|it| it.clamp(1, nodes));
+        let reads = script.requests.iter().filter(|text| text.starts_with("read"));
+        let last_requests = reads.map(|text| subject.read_request(text));
+        let last_requests = last_requests.collect::<Result<_, _>>()?;
+
+        Ok(Self { recipe, moves, first_own_move, until, majority, last_requests, sliders })
+    }
+
+    /// The script ends at the reader's first move.
+    fn follows_script_at(&self, time: Time) -> bool {
+        self.first_own_move.is_none_or(|first| time < first)
+    }
+
+    /// The cheapest way to get the run's verdict.
+    fn staging(&self) -> Staging<'_> {
+        Staging {
+            moves: &self.moves,
+            until: self.until,
+            majority: self.majority,
+            last: &self.last_requests,
+            has_fields: false,
+            has_shapes: false,
+            is_judged: true,
+            is_recorded: false,
+        }
+    }
 }
 
 /// A cluster in which nothing happens by itself, except for the loss of messages and for what its

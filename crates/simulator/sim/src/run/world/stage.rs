@@ -40,6 +40,8 @@ pub struct Staging<'a> {
     pub has_shapes: bool,
     /// Whether the answers are judged. That can take far longer than the run.
     pub is_judged: bool,
+    /// Whether the run gets a trace. It is much faster without one.
+    pub is_recorded: bool,
 }
 
 /// A run on the stage.
@@ -47,7 +49,7 @@ pub struct Staging<'a> {
 pub struct Staged {
     /// The recipe with the moves.
     pub recipe: Recipe,
-    /// The run, with its trace. It has measures only under a load.
+    /// The run, with its trace if it was recorded. It has measures only under a load.
     pub run: Run,
     /// Under a load, the time of the first finding, if it has one.
     pub found_at: Option<Time>,
@@ -86,10 +88,12 @@ fn play(
     if let Some(majority) = staging.majority {
         cluster.set_majority(majority);
     }
-    let detail = if has_load { Detail::Verdict } else { Detail::Full };
+    let detail = if staging.is_recorded && !has_load { Detail::Full } else { Detail::Verdict };
     let mut world = World::new(recipe, cluster, detail);
-    world.states = Some(States::new(recipe.config.nodes, staging.has_fields));
-    if has_load {
+    if staging.is_recorded {
+        world.states = Some(States::new(recipe.config.nodes, staging.has_fields));
+    }
+    if staging.is_recorded && has_load {
         world.record_sparsely();
         world.states.take_if(|_| !staging.has_fields && !staging.has_shapes);
     }
