@@ -5,13 +5,15 @@
 //!
 //! # Rules
 //!
-//! 1. A node that sees a higher term adopts it and becomes a follower.
-//! 2. A node votes at most once per term, and only for a candidate whose log is at least as
-//!    up-to-date as its own.
+//! 1. A node votes for at most one candidate in each term.
+//! 2. A leader commits an entry only after a majority has stored it.
 //! 3. A follower accepts new entries only if its log contains the entry that precedes them.
-//! 4. An entry from the leader's current term is committed once a majority has stored it. This also
-//!    commits all earlier entries.
-//! 5. A node persists its term, vote and log before sending any message that depends on them.
+//! 4. A node never votes for a candidate whose log is behind its own.
+//! 5. A leader counts the copies of an entry only if the entry is from its current term. Committing
+//!    it also commits all earlier entries.
+//!
+//! A node that sees a higher term adopts it and becomes a follower. It persists its term, vote and
+//! log before it sends any message that depends on them.
 //!
 //! # Limitations
 //!
@@ -135,7 +137,7 @@ impl Node for RaftBasic {
         | Message::AppendEntries { term, .. }
         | Message::Appended { term, .. }) = message;
         if term > self.term {
-            self.persist(cx, term, None); // rule 1
+            self.persist(cx, term, None);
             self.become_follower(cx);
         }
         let current = term == self.term;
@@ -192,7 +194,7 @@ impl RaftBasic {
 
     fn on_request_vote(&mut self, cx: &mut Cx, from: NodeId, term: u64, last: Position) {
         let can_vote = self.voted_for.is_none_or(|node| node == from);
-        let up_to_date = last >= last_position(cx); // by term, then by index
+        let up_to_date = last >= last_position(cx);
         let granted = term == self.term && can_vote && up_to_date;
         if granted {
             self.persist(cx, term, Some(from)); // persist the vote before replying
@@ -239,7 +241,7 @@ impl RaftBasic {
     fn persist(&mut self, cx: &mut Cx, term: u64, voted_for: Option<NodeId>) {
         (self.term, self.voted_for) = (term, voted_for);
         cx.disk.set((term, voted_for));
-        cx.sync(); // rule 5
+        cx.sync();
     }
 }
 
@@ -263,8 +265,9 @@ impl RaftBasic {
 
     fn append(&mut self, cx: &mut Cx, prev: Position, new: Vec<Entry>, commit: usize) -> Outcome {
         let (prev_term, mut index) = prev;
-        if index > 0 && term_at(cx, index) != Some(prev_term) {
-            return (false, cx.disk.log().len().min(index - 1)); // try further back
+        let has_prev = index == 0 || term_at(cx, index) == Some(prev_term);
+        if !has_prev {
+            return (false, cx.disk.log().len().min(index.saturating_sub(1))); // try further back
         }
         for entry in new {
             index += 1;
@@ -292,7 +295,10 @@ impl RaftBasic {
     fn advance_commit_index(&mut self, cx: &mut Cx) {
         for index in self.commit_index + 1..=cx.disk.log().len() {
             let replicas = 1 + self.match_index.values().filter(|last| **last >= index).count();
-            if replicas >= cx.majority() && term_at(cx, index) == Some(self.term) {
+            let entry_term = cx.disk.log()[index - 1].term;
+            let has_enough = replicas >= cx.majority();
+            let may_count = entry_term == self.term;
+            if has_enough && may_count {
                 self.commit(cx, index); // also commits all earlier entries
             }
         }

@@ -20,6 +20,7 @@ mod links;
 mod predictions;
 mod program;
 mod recorded;
+mod rules;
 mod scripts;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +36,7 @@ pub(crate) use lessons::{BREAK, IDEAS, OPENING};
 use links::{Chapters, GLOSSARY};
 pub(crate) use predictions::PREDICT;
 pub(crate) use program::figures;
+pub(crate) use rules::{RULE, WRITE};
 
 /// The folder of the guide's pages.
 const FOLDER: &str = "guide/src/";
@@ -77,6 +79,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     for (page, text) in &mut texts {
         let filled = listing::refill(tree, text).with_context(|| format!("{FOLDER}{page}"))?;
         let filled = lessons::refill(tree, &filled)?;
+        let filled = rules::refill(tree, &filled).with_context(|| format!("{FOLDER}{page}"))?;
         if filled != *text {
             settle(tree, page, filled.as_bytes(), check, &mut wrong)?;
             *text = filled;
@@ -85,6 +88,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     wrong.extend(lessons::lacks(&texts));
     wrong.extend(lessons::missing_from_map(&texts));
     wrong.extend(cases::check(tree, &texts)?);
+    wrong.extend(rules::check(tree, &texts));
     wrong.extend(predictions::check(tree, &texts)?);
     wrong.extend(recorded::never_run(tree, &texts));
     let chapters = Chapters::read(&texts);

@@ -1,9 +1,13 @@
 //! The part of `cargo xtask tour` that needs to know the built-in nodes.
 //!
 //! Run it as `splitbrain-site WORKSPACE` in the repository's root. It prints the description of
-//! every figure and demo as JSON, and writes a Cargo workspace that builds their WebAssembly.
+//! every figure and demo as JSON, and writes a Cargo workspace that builds their WebAssembly. The
+//! descriptions of the rules that readers write go into that workspace, as `rules.json`.
 
+mod blank;
+mod bridge;
 mod modules;
+mod rules;
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -18,7 +22,10 @@ const FIGURES: &str = "guide/src/figures";
 fn main() -> Result<()> {
     let workspace = std::env::args().nth(1).context("this program is for `cargo xtask tour`")?;
     let (ids, pieces): (Vec<String>, Vec<Piece>) = all_pieces()?.into_iter().unzip();
-    modules::write(Path::new(&workspace), &pieces)?;
+    let rules = rules::all()?;
+    modules::write(Path::new(&workspace), &pieces, &rules)?;
+    write(&Path::new(&workspace).join("rules.json"), &rules::describe(&rules).to_string())?;
+
     let mut descriptions = Map::new();
     for (id, piece) in ids.into_iter().zip(&pieces) {
         let mut description = json!(piece);

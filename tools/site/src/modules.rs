@@ -11,10 +11,16 @@ use anyhow::{Context, Result};
 use splitbrain_builder::{Node, Sources, topics};
 use splitbrain_viewer::pieces::Piece;
 
+use crate::rules::Rule;
 use crate::write as write_file;
 
 /// The packages of the repository that the module uses.
 const OURS: [&str; 3] = ["splitbrain-checkers", "splitbrain-core", "splitbrain-runner"];
+
+const ENGINE_MODULES: [(&str, &str); 2] = [
+    ("buffer.rs", include_str!("../../../crates/viewer/engine/buffer.rs")),
+    ("rules.rs", include_str!("../../../crates/viewer/engine/rules.rs")),
+];
 
 /// A small module matters more than a fast one, because a run takes milliseconds.
 const WORKSPACE: &str = "
@@ -38,9 +44,9 @@ struct Package {
     nodes: Vec<(Node, usize)>,
 }
 
-/// Writes a workspace that builds the module for these pieces.
-pub(crate) fn write(directory: &Path, pieces: &[Piece]) -> Result<()> {
-    let packages = packages(pieces)?;
+/// Writes a workspace that builds the module for these pieces and rules.
+pub(crate) fn write(directory: &Path, pieces: &[Piece], rules: &[Rule]) -> Result<()> {
+    let packages = packages(pieces, rules)?;
     let mut engines = BTreeSet::new();
     let mut root_manifest = manifest("nodes", "cdylib", &[])? + "engine.path = 'engine'\n";
     let mut families = String::new();
@@ -51,14 +57,12 @@ pub(crate) fn write(directory: &Path, pieces: &[Piece]) -> Result<()> {
         writeln!(root_manifest, "{name}.path = '{name}'")?;
         writeln!(families, "        {name}::FAMILY,")?;
     }
-    let engine = engine(&engines);
-    let buffer = include_str!("../../../crates/viewer/engine/buffer.rs");
-    write_file(&directory.join("engine/lib.rs"), &engine)?;
-    write_file(&directory.join("engine/buffer.rs"), buffer)?;
-    write_file(&directory.join("engine/Cargo.toml"), &manifest("engine", "rlib", &[&engine])?)?;
+    write_engine(&directory.join("engine"), &engines)?;
+
+    let blanks: String = rules.iter().map(Rule::declaration).collect();
     let root = format!(
         "#[unsafe(no_mangle)]\nextern \"C\" fn play() -> bool {{\n    \
-         engine::play(&[\n{families}    ])\n}}\n"
+         engine::play(&[\n{families}    ], &[\n{blanks}    ])\n}}\n"
     );
     write_file(&directory.join("lib.rs"), &root)?;
     write_file(&directory.join("Cargo.toml"), &(root_manifest + WORKSPACE))
@@ -76,9 +80,9 @@ impl Package {
     }
 }
 
-fn packages(pieces: &[Piece]) -> Result<Vec<Package>> {
+fn packages(pieces: &[Piece], rules: &[Rule]) -> Result<Vec<Package>> {
     let mut pieces_by_node: BTreeMap<&str, Vec<&Piece>> = BTreeMap::new();
-    for piece in pieces {
+    for piece in pieces.iter().chain(rules.iter().map(|rule| &rule.piece)) {
         pieces_by_node.entry(&piece.node).or_default().push(piece);
     }
     let mut packages = Vec::new();
@@ -88,7 +92,12 @@ fn packages(pieces: &[Piece]) -> Result<Vec<Package>> {
         let engine = if has_scenario { "explored" } else { "simulated" };
         let offered = pieces.iter().flat_map(|piece| &piece.bugs);
         let bugs: BTreeSet<&str> = offered.map(|(bug, ..)| bug.as_str()).collect();
-        packages.extend(packages_of_node(name, &bugs, engine)?);
+        let mut own = packages_of_node(name, &bugs, engine)?;
+
+        for rule in rules.iter().filter(|rule| rule.piece.node == name) {
+            rule.open_in(&mut own[0].sources)?;
+        }
+        packages.extend(own);
     }
     Ok(packages)
 }
@@ -126,6 +135,19 @@ fn write_package(directory: &Path, package: &Package) -> Result<()> {
     write_file(&directory.join("lib.rs"), &root)?;
     let texts: Vec<&str> = files.values().map(|text| &**text).chain([&*root]).collect();
     let manifest = manifest(&package.name, "rlib", &texts)? + "engine.path = '../engine'\n";
+    write_file(&directory.join("Cargo.toml"), &manifest)
+}
+
+fn write_engine(directory: &Path, engines: &BTreeSet<(String, &str)>) -> Result<()> {
+    let root = engine(engines);
+    write_file(&directory.join("lib.rs"), &root)?;
+    for (name, text) in ENGINE_MODULES {
+        write_file(&directory.join(name), text)?;
+    }
+
+    let evaluator = Path::new("crates/teaching/rules").canonicalize()?;
+    let mut manifest = manifest("engine", "rlib", &[&root])?;
+    writeln!(manifest, "splitbrain-rules.path = {evaluator:?}")?;
     write_file(&directory.join("Cargo.toml"), &manifest)
 }
 

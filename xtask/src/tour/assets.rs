@@ -14,12 +14,13 @@ const WEB: &str = "crates/viewer/web";
 /// The lock file pins its version, so every machine generates the same bytes.
 const ESBUILD: &str = "target/web/node_modules/.bin/esbuild";
 /// In the order of the cascade. Each widget's own styles come last.
-const STYLES: [&str; 11] = [
+const STYLES: [&str; 12] = [
     "theme.css",
     "chat/chat.css",
     "guide.css",
     "stage/stage.css",
     "stage/recorded.css",
+    "rules/rules.css",
     "scaling/scaling.css",
     "tour/tour.css",
     "tour/opening.css",

@@ -15,10 +15,13 @@ use crate::dist::output;
 use crate::tree::{Tree, stamp};
 
 const PIECES: &str = "assets/pieces.js";
+const RULES: &str = "assets/rules.js";
 const NODES: &str = "assets/nodes.js";
 const SCALING: &str = "assets/scaling.js";
 const STAMPS: &str = "assets/stamps.json";
-pub(super) const FILES: [&str; 4] = [PIECES, NODES, SCALING, STAMPS];
+pub(super) const FILES: [&str; 5] = [PIECES, RULES, NODES, SCALING, STAMPS];
+/// The part of the nodes' module that runs readers' rules. It has a stamp, but no file of its own.
+const EVALUATOR: &str = "evaluator";
 
 /// The Cargo workspace that tools/site generates.
 const NODES_WORKSPACE: &str = "target/modules";
@@ -37,6 +40,8 @@ const NODE_SOURCES: [&str; 11] = [
     "crates/viewer/engine/lib.rs",
     "tools/site/",
 ];
+const EVALUATOR_SOURCES: [&str; 3] =
+    ["crates/teaching/rules/src/", "crates/viewer/engine/rules.rs", "tools/site/src/bridge.rs"];
 const SCALING_SOURCES: [&str; 4] = [
     SIMULATOR,
     "crates/teaching/scaling/src/",
@@ -48,7 +53,7 @@ const SCALING_SOURCES: [&str; 4] = [
 pub(super) fn outdated(tree: &Tree) -> Result<Vec<&'static str>> {
     let recorded = recorded_stamps(tree);
     let mut outdated = Vec::new();
-    for name in [PIECES, NODES, SCALING] {
+    for name in [PIECES, RULES, NODES, SCALING] {
         if read(tree, name).is_none() || recorded.get(name) != Some(&source_stamp(tree, name)?) {
             outdated.push(name);
         }
@@ -59,18 +64,26 @@ pub(super) fn outdated(tree: &Tree) -> Result<Vec<&'static str>> {
 /// Rebuilds the outdated assets, or all of them if `is_forced`.
 pub(super) fn update(tree: &Tree, is_forced: bool) -> Result<()> {
     let needs = |name| Ok::<_, anyhow::Error>(is_forced || outdated(tree)?.contains(&name));
-    if needs(PIECES)? || needs(NODES)? {
+    if needs(PIECES)? || needs(RULES)? || needs(NODES)? {
         write(tree, PIECES, &data_script("pieces", &describe_pieces(tree)?))?;
         record_stamp(tree, PIECES)?;
+
+        let rules = serde_json::from_str(&tree.text(&format!("{NODES_WORKSPACE}/rules.json"))?)?;
+        write(tree, RULES, &data_script("rules", &rules))?;
+        record_stamp(tree, RULES)?;
     }
     if needs(NODES)? {
         println!("tour: compiling the figures' nodes");
         let module = wasm::build(tree, NODES_WORKSPACE, "nodes")?;
         let script = data_script("nodes", &json!(module));
-        if is_forced || behaves_differently(tree, &script)? {
+        // No sample of runs could show that every answer is still treated in the same way.
+        let evaluator = source_stamp(tree, EVALUATOR)?;
+        let has_new_evaluator = recorded_stamps(tree).get(EVALUATOR) != Some(&evaluator);
+        if is_forced || has_new_evaluator || behaves_differently(tree, &script)? {
             write(tree, NODES, &script)?;
         }
         record_stamp(tree, NODES)?;
+        record_stamp(tree, EVALUATOR)?;
     }
     if needs(SCALING)? {
         println!("tour: compiling the scaling game");
@@ -118,7 +131,9 @@ fn source_stamp(tree: &Tree, asset: &str) -> Result<String> {
     };
     let is_source = |file: &&String| match asset {
         PIECES => is_node(file) || is_script(file) || *file == "crates/viewer/src/pieces.rs",
-        NODES => is_node(file),
+        RULES => is_node(file) || is_script(file) || file.starts_with("guide/rules/"),
+        NODES => is_node(file) || starts_with_any(file, &EVALUATOR_SOURCES),
+        EVALUATOR => starts_with_any(file, &EVALUATOR_SOURCES),
         _ => starts_with_any(file, &SCALING_SOURCES),
     };
     let mut sources = String::new();
@@ -128,6 +143,9 @@ fn source_stamp(tree: &Tree, asset: &str) -> Result<String> {
     }
     if asset == NODES {
         sources += &required_nodes(tree);
+    }
+    if [NODES, EVALUATOR].contains(&asset) {
+        sources += &required_blanks(tree);
     }
     Ok(stamp(&sources))
 }
@@ -158,6 +176,25 @@ fn required_nodes(tree: &Tree) -> String {
     json!(required).to_string()
 }
 
+/// What the module needs to know about each rule.
+fn required_blanks(tree: &Tree) -> String {
+    let rules = read(tree, RULES).as_deref().and_then(data_value).unwrap_or_default();
+
+    let mut blanks = Vec::new();
+    for rule in rules.as_object().into_iter().flat_map(|rules| rules.values()) {
+        let inputs = rule["inputs"].as_array().into_iter().flatten();
+        let typed_inputs = Vec::from_iter(inputs.map(|input| [&input[0], &input[1]]));
+        blanks.push(json!([
+            rule["name"],
+            rule["node"],
+            rule["blank"],
+            rule["gives"],
+            typed_inputs
+        ]));
+    }
+    json!(blanks).to_string()
+}
+
 fn recorded_stamps(tree: &Tree) -> BTreeMap<String, String> {
     read(tree, STAMPS).and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default()
 }
@@ -183,16 +220,18 @@ mod tests {
                 source_stamp(&tree, name).unwrap() != source_stamp(&changed, name).unwrap()
             };
             let outdated: Vec<&str> =
-                [PIECES, NODES, SCALING].into_iter().filter(differs).collect();
+                [PIECES, RULES, NODES, SCALING].into_iter().filter(differs).collect();
             assert_eq!(outdated, expected, "{removed}");
         };
         check("guide/src/raft.md", &[]);
-        check("guide/src/figures/raft-game.txt", &[PIECES]);
-        check("crates/simulator/algorithms/src/unique_ids.rs", &[PIECES, NODES]);
-        check("course/overload/solution.rs", &[PIECES, NODES]);
+        check("guide/src/figures/raft-game.txt", &[PIECES, RULES]);
+        check("crates/simulator/algorithms/src/unique_ids.rs", &[PIECES, RULES, NODES]);
+        check("course/overload/solution.rs", &[PIECES, RULES, NODES]);
         check("course/overload/README.md", &[]);
-        check("nodes/raft-basic/raft_basic.rs", &[PIECES, NODES]);
-        check("nodes/raft-basic/variants/switchable-rules.patch", &[PIECES, NODES]);
+        check("nodes/raft-basic/raft_basic.rs", &[PIECES, RULES, NODES]);
+        check("nodes/raft-basic/variants/switchable-rules.patch", &[PIECES, RULES, NODES]);
+        check("guide/rules/raft-one-vote.toml", &[RULES]);
+        check("crates/teaching/rules/src/lib.rs", &[NODES]);
         check("crates/teaching/scaling/src/lib.rs", &[SCALING]);
     }
 }

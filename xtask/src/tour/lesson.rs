@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use super::contents::{Chapter, Contents, FRONT_PAGE, PathStep, SOURCES, file_of};
 use super::markdown::{self, Link, escape, split_fragment};
 use crate::guide::glossary::{self, BACKLINK};
-use crate::guide::{self, BREAK, CASE, IDEAS, OPENING, PREDICT};
+use crate::guide::{self, BREAK, CASE, IDEAS, OPENING, PREDICT, RULE, WRITE};
 use crate::manual::anchor;
 use crate::tree::Tree;
 
@@ -48,8 +48,13 @@ pub(super) fn render(tree: &Tree, contents: &Contents, chapter: &Chapter) -> Res
 pub(super) fn assets(chapter: &Chapter) -> Vec<&'static str> {
     let figures: Vec<&str> = guide::figures(&chapter.markdown).collect();
     let mut assets = Vec::new();
-    if figures.iter().any(|name| !name.contains('/') && !name.starts_with("recorded-")) {
+    let has_rules = chapter.markdown.contains(RULE);
+    let is_simulated = |name: &&str| !name.contains('/') && !name.starts_with("recorded-");
+    if has_rules || figures.iter().any(is_simulated) {
         assets.extend(["pieces", "nodes"]);
+    }
+    if has_rules {
+        assets.push("rules");
     }
     if figures.contains(&"scaling/board") {
         assets.push("scaling");
@@ -69,7 +74,7 @@ pub(super) fn searchable(chapter: &Chapter) -> String {
         is_answer |= block.contains("<summary>Answer</summary>");
         let is_kept = !is_answer
             && !block.starts_with(CASE_FALLBACK)
-            && ![PREDICT, BREAK, IDEAS, BACKLINK, "!["].iter().any(|it| block.starts_with(it));
+            && ![PREDICT, BREAK, WRITE, IDEAS, BACKLINK, "!["].iter().any(|it| block.starts_with(it));
         is_answer &= !block.contains("</details>");
         is_kept
     };

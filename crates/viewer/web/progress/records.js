@@ -45,6 +45,8 @@ const KINDS = [
   { key: /^sections\/[a-z-]+\.html$/, subject: 'lessons', merge: union(' ') },
   { key: /^prediction\/./, subject: 'predictions' },
   { key: /^task\/.+\/\d+$/, subject: 'tasks', isValid: state => state === DONE },
+  { key: /^rule\/[a-z0-9-]+\/answer$/, subject: 'rules' },
+  { key: /^rule\/[a-z0-9-]+\/draft$/, subject: 'rules', merge: keepOwn },
   {
     key: /^cases$/,
     subject: 'answers',

@@ -5,8 +5,8 @@
 import { h } from '../dom.js';
 
 /**
- * @typedef {'cases' | 'findings' | 'flashcards' | 'nodes' | 'pieces' | 'scaling' | 'search'
- * | 'styles'} AssetName
+ * @typedef {'cases' | 'findings' | 'flashcards' | 'nodes' | 'pieces' | 'rules' | 'scaling'
+ * | 'search' | 'styles'} AssetName
  */
 
 const ADVICE = 'For the whole guide, clone the splitbrain repository and open tour/index.html.';

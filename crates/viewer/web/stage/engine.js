@@ -47,14 +47,18 @@ export async function compile(name) {
  * The film of an order. A panic ends an instance of the module. The next instance is told in which
  * call it comes, and treats it as the simulator does elsewhere: as a crash and a finding.
  *
+ * Orders that pass the same `kept` object share an instance, which is faster.
+ *
  * The tour's worker is built from this function's source, so it must be self-contained.
- * @type {(module: WebAssembly.Module, order: object) => Promise<ArrayBuffer>}
+ * @type {(module: WebAssembly.Module, order: object, kept?: { instance?: WebAssembly.Instance })
+ * => Promise<ArrayBuffer>}
  */
-export async function filmed(module, order) {
+export async function filmed(module, order, kept = {}) {
   // Each panic costs one more run.
   const PANICS_MAX = 20;
   for (const panics = []; panics.length <= PANICS_MAX;) {
-    const it = /** @type {any} */ ((await WebAssembly.instantiate(module)).exports);
+    kept.instance ??= await WebAssembly.instantiate(module);
+    const it = /** @type {any} */ (kept.instance.exports);
     /** @type {() => ArrayBuffer} */
     const output = () =>
       it.memory.buffer.slice(it.address() >>> 0, (it.address() >>> 0) + it.length());
@@ -65,7 +69,12 @@ export async function filmed(module, order) {
     try {
       isFilm = it.play();
     } catch (trap) {
+      kept.instance = undefined;
       if (!it.last_panic()) throw trap;
+      if ('trial' in order) {
+        it.end_trial();
+        return output();
+      }
       panics.push(JSON.parse(new TextDecoder().decode(output())));
       continue;
     }
@@ -112,6 +121,11 @@ export function beside(module, order) {
 function moduleOf({ node, modules: names = {} }, bug) {
   const name = /** @type {'nodes' | undefined} */ (names[bug ?? node]);
   if (!name) throw new Error('this bug cannot be planted here');
+  return loadModule(name);
+}
+
+/** Compiles a module only once. @param {'nodes'} name */
+export function loadModule(name) {
   const module = modules.get(name) ?? compile(name);
   modules.set(name, module);
   module.catch(() => modules.delete(name));

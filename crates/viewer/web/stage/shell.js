@@ -28,7 +28,7 @@ export function staged(player, frame) {
  * Lets the player's time pass while the stage is in view.
  * @type {(player: Player, element: HTMLElement) => void}
  */
-function animate(player, element) {
+export function animate(player, element) {
   let last = 0;
   /** @type {(now: number) => void} */
   const frame = now => {

@@ -5,6 +5,7 @@
 import { refusal } from '../api.js';
 import { chatFigure } from '../chat/figure.js';
 import { fill, h } from '../dom.js';
+import { ruleCard } from '../rules/card.js';
 import { mountGame } from '../scaling/figure.js';
 import { engine } from '../stage/engine.js';
 import { Player } from '../stage/player.js';
@@ -25,6 +26,12 @@ export function enableFigures() {
     // An opening is loaded in any case, because a link may point to a design in the scaling game.
     if (placeholder.closest('.opening')) void load(placeholder);
     else whenVisible(placeholder, NEAR, () => load(placeholder));
+  }
+}
+
+export function enableRules() {
+  for (const placeholder of document.querySelectorAll('div')) {
+    if (placeholder.dataset.rule) whenVisible(placeholder, NEAR, () => load(placeholder));
   }
 }
 
@@ -49,6 +56,7 @@ async function load(placeholder) {
 function create(name, placeholder, options) {
   // A recording or a chat is stored inside its picture.
   const picture = placeholder.querySelector('img')?.src ?? '';
+  if (placeholder.dataset.rule) return ruleCard(placeholder.dataset.rule);
   if (name.startsWith('widgets/')) return mountWidget(name.slice('widgets/'.length), options);
   if (name.startsWith('chat/')) return chatFigure(name, picture, options);
   if (name.startsWith('recorded-')) return recorded(name, picture, options);

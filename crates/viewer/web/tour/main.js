@@ -6,7 +6,7 @@ import { collectFromLessons, isOnlyHandingOver, openStore } from '../progress/op
 import { SearchBox, sectionsOnServer } from '../search-box.js';
 import { download, embeddedFragment } from '../stage/share.js';
 import { guardAgainstDoubleTaps } from './double-taps.js';
-import { enableFigures } from './figures.js';
+import { enableFigures, enableRules } from './figures.js';
 import { host } from '../site/host.js';
 import { addLanguageTabs } from './languages.js';
 import { enableLinks } from './links.js';
@@ -42,6 +42,7 @@ function startLesson() {
   if (!isStandalone()) new SearchBox(host() === 'view' ? sectionsOnServer : sectionsInTour);
   revealTarget();
   enableFigures();
+  enableRules();
   void enableCases();
   enablePlayground();
   addLanguageTabs();

@@ -1,0 +1,171 @@
+/**
+ * Attacks a reader's answer: first with saved runs, and then with generated ones. A run that beats
+ * it is shrunk, and an experiment finds the decision that is to blame.
+ *
+ * Only behavior counts. An answer loses a run only if the node's own line does better in it.
+ */
+import { generateRun } from './generate.js';
+import { isWait, parseRun, trialScript, turnsOf } from './runs.js';
+
+const RUNS_USUAL = 300;
+/** Generating gives up after this many tries for each wanted run. */
+const TRIES_PER_RUN = 2;
+/** The page gets a chance to respond after this many milliseconds of work. */
+const SLICE = 40;
+
+/** @typedef {{ run: RuleRun, goal?: ProgressRun }} Attempt */
+
+export class Attack {
+  #resumedAt = performance.now();
+
+  /**
+   * @param {SendOrder} send @param {RuleSpec} rule @param {string} text
+   * @param {AbortSignal} [signal]
+   */
+  constructor(send, rule, text, signal) {
+    this.send = send;
+    this.rule = rule;
+    this.text = text;
+    this.signal = signal;
+  }
+
+  /** Why the page doesn't accept the answer as Rust, if it doesn't. */
+  async error() {
+    return (await this.trial({ headers: [], steps: [] }, { until: 0 })).error;
+  }
+
+  /** @returns {Promise<RuleVerdict>} */
+  async verdict(runsWanted = this.rule.runs ?? RUNS_USUAL) {
+    const error = await this.error();
+    if (error) return { kind: 'rejected', error };
+
+    let runs = 0;
+    for (const attempt of attempts(this.rule, runsWanted * TRIES_PER_RUN)) {
+      const trial = await this.trial(attempt.run);
+      const harm = await this.#harm(attempt, trial);
+      if (harm) return this.#explain(attempt.run, harm);
+
+      // A run is no evidence if it never reached the rule, or if the node fails it in any case.
+      if (trial.rule.decisions > 0 && trial.findings.length === 0) runs++;
+      if (runs >= runsWanted) break;
+    }
+    return { kind: 'survived', runs };
+  }
+
+  /**
+   * Runs the node with the answer. From the decision `until` on, it uses its own line again.
+   * @type {(run: RuleRun, options?: { until?: number, watched?: number }) => Promise<Trial>}
+   */
+  async trial(run, options) {
+    if (performance.now() - this.#resumedAt > SLICE) {
+      await new Promise(resolve => setTimeout(resolve));
+      this.#resumedAt = performance.now();
+    }
+    this.signal?.throwIfAborted();
+
+    const { rule, text } = this;
+    const order = {
+      node: rule.node,
+      trial: trialScript(rule, run),
+      rule: { name: rule.name, text, ...options },
+    };
+    return JSON.parse(new TextDecoder().decode(await this.send(order)));
+  }
+
+  /** @type {(attempt: Attempt, trial: Trial) => Promise<Harm | undefined>} */
+  async #harm({ run, goal }, trial) {
+    if (trial.rule.firstPanic !== null) return { kind: 'panic' };
+
+    const [id] = trial.findings;
+    const isLikeUsual = trial.rule.firstDifference === null;
+    if (isLikeUsual || (!id && !goal)) return undefined;
+
+    const usual = await this.trial(run, { until: 0 });
+    if (usual.findings.length > 0) return undefined;
+    if (goal && fallsShort(trial, usual, goal) && (!id || id.startsWith('LIVE-'))) {
+      return { kind: 'no progress', words: goal.harm };
+    }
+    return id ? { kind: 'finding', id } : undefined;
+  }
+
+  /** @type {(found: RuleRun, harm: Harm) => Promise<RuleLoss>} */
+  async #explain(found, harm) {
+    // The words for a lack of progress describe the whole run, so that must stay as it is.
+    const run = harm.kind === 'no progress' ? found : await this.#shrink(found, harm);
+
+    const watched = await this.#blame(run, harm);
+    const decision = watched === null ? null : (await this.trial(run, { watched })).rule.watched;
+    return { kind: 'lost', run, harm, decision };
+  }
+
+  /** Removes steps until every remaining move is needed. */
+  async #shrink(/** @type {RuleRun} */ found, /** @type {Harm} */ harm) {
+    let run = found;
+    /** @param {string[]} steps */
+    const tryOnly = async steps => {
+      const shorter = { ...run, steps };
+      const result = await this.#harm({ run: shorter }, await this.trial(shorter));
+      if (JSON.stringify(result) === JSON.stringify(harm)) run = shorter;
+    };
+
+    for (let before = Infinity; run.steps.length < before;) {
+      before = run.steps.length;
+
+      for (let index = turnsOf(run.steps).length - 1; index >= 0; index--) {
+        await tryOnly(turnsOf(run.steps).filter((_, other) => other !== index).flat());
+      }
+      // A move may be needless although the wait after it isn't.
+      for (let index = run.steps.length - 1; index >= 0; index--) {
+        if (!isWait(run.steps[index])) await tryOnly(run.steps.filter((_, it) => it !== index));
+      }
+    }
+    return run;
+  }
+
+  /**
+   * The number of the decision after which even the node's own line can't prevent the harm.
+   * @type {(run: RuleRun, harm: Harm) => Promise<number | null>}
+   */
+  async #blame(run, harm) {
+    const { decisions, firstDifference, firstPanic } = (await this.trial(run)).rule;
+    if (harm.kind === 'panic') return firstPanic;
+    if (harm.kind === 'no progress' || firstDifference === null) return firstDifference;
+
+    let harmless = firstDifference;
+    let harmful = decisions;
+    while (harmful - harmless > 1) {
+      const until = Math.floor((harmless + harmful) / 2);
+      const { findings } = await this.trial(run, { until });
+
+      if (findings.length > 0) harmful = until;
+      else harmless = until;
+    }
+    return harmless;
+  }
+}
+
+/**
+ * The saved runs, followed by generated ones. No run comes twice.
+ * @type {(rule: RuleSpec, tries: number) => Generator<Attempt>}
+ */
+export function* attempts(rule, tries) {
+  for (const goal of rule.progress) yield { run: parseRun(goal.run), goal };
+
+  const saved = rule.counterexamples.map(parseRun);
+  const seen = new Set();
+  for (let number = 0; number < saved.length + tries; number++) {
+    const run = saved[number] ?? generateRun(rule, number - saved.length);
+    const key = JSON.stringify(run);
+
+    if (!seen.has(key)) yield { run };
+    seen.add(key);
+  }
+}
+
+/** @type {(trial: Trial, usual: Trial, goal: ProgressRun) => boolean} */
+function fallsShort(trial, usual, { percent, traffic }) {
+  const servesTooFew = trial.successes * 100 < usual.successes * (percent ?? 100);
+  const sendsTooMany = traffic !== null && trial.messages > usual.messages * traffic;
+
+  return servesTooFew || sendsTooMany;
+}

@@ -1,0 +1,91 @@
+/** Shows the real function around a rule's blank. */
+import { h } from '../dom.js';
+
+/** How many lines stay in view on each side of the blank. */
+const CONTEXT = 4;
+/** Folding fewer lines than this would save no space. */
+const FOLD_MIN = 2;
+/** Stands for the blank while the code is split into lines. */
+const BLANK = '\0';
+
+/** Comments, strings, keywords and numbers, in the order of `CLASSES`. */
+const SYNTAX =
+  /(\/\/.*|\/\*.*?\*\/)|("[^"]*")|\b(as|else|fn|for|if|in|let|match|mut|pub|return|while)\b|\b(\d[\d_]*|true|false)\b/g;
+const CLASSES = ['hljs-comment', 'hljs-string', 'hljs-keyword', 'hljs-number'];
+
+/** @type {(rule: RuleSpec, editor: HTMLElement) => HTMLElement} */
+export function listing(rule, editor) {
+  const lines = linesOf(rule);
+  const blank = lines.findIndex(line => line.includes(BLANK));
+  const bodyStart = 1 + lines.findIndex(line => line.endsWith('{'));
+  const shownStart = Math.max(bodyStart, blank - CONTEXT);
+  const shownEnd = Math.min(lines.length - 1, blank + 1 + CONTEXT);
+
+  /** @type {(start: number, end: number) => HTMLElement[]} */
+  const rows = (start, end) => lines.slice(start, end).map(row);
+  const [head] = lines[blank].split(BLANK);
+  const ownRow = row(head);
+  ownRow.classList.add('own');
+  ownRow.append(editor);
+
+  return h(
+    'div',
+    { className: 'listing' },
+    h('p', { className: 'file' }, rule.file),
+    rows(0, bodyStart),
+    folded(rows(bodyStart, shownStart)),
+    rows(shownStart, blank),
+    ownRow,
+    rows(blank + 1, shownEnd),
+    folded(rows(shownEnd, lines.length - 1)),
+    rows(lines.length - 1, lines.length),
+  );
+}
+
+/** The function may have another rule's blank too, whose answer stays hidden. @param {RuleSpec} rule */
+function linesOf({ code, name }) {
+  /** @param {CodePart} part */
+  const textOf = part => {
+    if (typeof part === 'string') return part;
+    return part.rule === name ? BLANK : '/* another rule */';
+  };
+  const lines = code.map(textOf).join('').trimEnd().split('\n');
+
+  const indentation = lines[0].search(/\S/);
+  return lines.map(line => line.slice(indentation));
+}
+
+/** A long line wraps below its own indentation. @param {string} line */
+function row(line) {
+  const element = h('div', { className: 'line' }, highlighted(line.trim()));
+  element.style.setProperty('--depth', `${Math.max(0, line.search(/\S/))}`);
+  return element;
+}
+
+/** @param {HTMLElement[]} rows */
+function folded(rows) {
+  if (rows.length < FOLD_MIN) return rows;
+
+  const unfold = () => {
+    button.replaceWith(...rows);
+    rows[0].tabIndex = -1;
+    rows[0].focus({ preventScroll: true });
+  };
+  const label = `Show ${rows.length} more lines`;
+  const button = h('button', { type: 'button', className: 'fold', onclick: unfold }, label);
+  return button;
+}
+
+/** @param {string} code */
+function highlighted(code) {
+  /** @type {(string | HTMLElement)[]} */
+  const parts = [];
+  let position = 0;
+
+  for (const { 0: text, index, ...groups } of code.matchAll(SYNTAX)) {
+    const className = CLASSES.find((_, group) => groups[group + 1] !== undefined);
+    parts.push(code.slice(position, index), h('span', { className }, text));
+    position = index + text.length;
+  }
+  return [...parts, code.slice(position)];
+}
