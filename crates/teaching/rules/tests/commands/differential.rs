@@ -16,8 +16,8 @@ const CLASSES: [(&str, usize); 6] = [
     ("panics for some input", 150),
     ("type error", 150),
     ("other invalid", 300),
-    ("literal out of range", 50),
-    ("constant panic", 5),
+    ("literal out of range", 25),
+    ("constant panic", 25),
 ];
 
 #[test]
