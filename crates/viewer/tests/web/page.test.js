@@ -173,7 +173,7 @@ test('a node is started, and each event of its run shows its state', async () =>
   assert.equal(await page.run('location.pathname'), '/stage.html');
   assert.match(await text('.actions'), /^Select a node or a message, .* to act on it/);
   await page.follow(() => click('View every event'));
-  started = await page.run('location.pathname');
+  started = (await page.run('location.pathname')).replace(/\/diagram$/, '');
   assert.match(started, /branch-0001/);
   await page.press('/');
   await type('kind:deliver type:put');
