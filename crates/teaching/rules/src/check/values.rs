@@ -113,7 +113,7 @@ impl Checker<'_> {
         self.node(place, Kind::Indirect(target), &ty)
     }
 
-    /// Checks an expression whose outermost reference is followed at once, so that it cannot escape.
+    /// Checks an expression whose outermost reference is followed at once, and so cannot escape.
     pub(super) fn dereferenced(&mut self, expr: &Expr) -> Result<Node> {
         let node = self.value(expr)?;
 
