@@ -145,16 +145,19 @@ export class Attack {
 }
 
 /**
- * The saved runs, followed by generated ones. No run comes twice.
+ * The saved runs, followed by generated ones. No generated run comes twice.
  * @type {(rule: RuleSpec, tries: number) => Generator<Attempt>}
  */
 export function* attempts(rule, tries) {
-  for (const goal of rule.progress) yield { run: parseRun(goal.run), goal };
+  const progress = rule.progress.map(goal => ({ run: parseRun(goal.run), goal }));
+  const saved = rule.counterexamples.map(text => ({ run: parseRun(text) }));
 
-  const saved = rule.counterexamples.map(parseRun);
-  const seen = new Set();
-  for (let number = 0; number < saved.length + tries; number++) {
-    const run = saved[number] ?? generateRun(rule, number - saved.length);
+  // If an answer works at all, lost data makes a better story than a cluster that is stuck.
+  yield* [...progress.slice(0, 1), ...saved, ...progress.slice(1)];
+
+  const seen = new Set([...progress, ...saved].map(({ run }) => JSON.stringify(run)));
+  for (let number = 0; number < tries; number++) {
+    const run = generateRun(rule, number);
     const key = JSON.stringify(run);
 
     if (!seen.has(key)) yield { run };

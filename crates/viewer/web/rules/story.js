@@ -23,6 +23,7 @@ const SENTENCES = [
   [/^honest (.*)/, '$1 stops lying.'],
   [/^finish$/, 'All faults end, and every server is checked.'],
 ];
+const NODE_PANIC = /^(n\d+) panicked /;
 const REQUEST = /^(?:ask|(c\d+) asks) (\w+): (.*)/;
 
 /**
@@ -97,7 +98,17 @@ function harmOf(film, { harm, decision }) {
 
   const finding = film.findings.find(({ id }) => id === harm.id);
   if (!finding) throw new Error('the replay of the failure differs from its first run');
-  return { at: finding.at, words: `${complaint(film, finding).replace(/\.$/, '')}.` };
+  return { at: finding.at, words: `${findingInWords(film, finding).replace(/\.$/, '')}.` };
+}
+
+/** @type {(film: Film, finding: Finding) => string} */
+function findingInWords(film, finding) {
+  const { say, words } = film.lesson;
+  const [, node] = NODE_PANIC.exec(finding.sentence) ?? [];
+  const hasOwnWords = say(`${finding.id} ${finding.sentence}`) !== undefined;
+  if (!node || hasOwnWords) return complaint(film, finding);
+
+  return `${capitalized(words(node))} panics, because the rest of its code relies on your line`;
 }
 
 /** @type {(film: Film, end: number) => void} */
