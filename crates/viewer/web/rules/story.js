@@ -39,6 +39,7 @@ export async function tellStory(send, rule, run, { text, loss } = { text: '' }) 
     rule: text ? { name: rule.name, text } : undefined,
   };
   const film = readFilm(await send(order));
+  film.lesson.isReadOnly = true;
   await loadViews(film);
 
   const [scene, ...turns] = film.paragraphs;
@@ -72,8 +73,9 @@ function moveInWords(film, move) {
   }
 
   const [pattern = '', sentence = ''] = SENTENCES.find(([known]) => known.test(move)) ?? [];
-  const withLists = move.replace(/(n\d+) (?=n\d+ n\d)/g, '$1, ').replace(/(n\d+) (?=n\d)/g, '$1 and ');
-  return capitalized(words(withLists.replace(pattern, sentence)));
+  const told = move.replace(pattern, sentence);
+  const withLists = told.replace(/(n\d+) (?=n\d+ n\d)/g, '$1, ').replace(/(n\d+) (?=n\d)/g, '$1 and ');
+  return capitalized(words(withLists));
 }
 
 /** A turn without words becomes part of the one before it. @param {Paragraph[]} paragraphs */

@@ -35,6 +35,7 @@ function table(setting) {
     args.find(name => shape.get(name)?.some(it => it.values.some(value => value?.kind === kind)));
   const [log, votes] = [named('log'), named('votes')];
   const timer = args.find(it => it.startsWith('timer '))?.slice(6);
+  const canCut = args.includes('links') && !film.lesson.isReadOnly;
   const wires = width < NARROW ? WIRES - 10 : 2 * WIRES,
     left = wires + NAME + 8;
   const epoch = args.find(it => ['term', 'view'].includes(it)) ?? 'term';
@@ -88,7 +89,7 @@ function table(setting) {
           fill: look.isStill ? 'muted' : 'ink',
         });
         if (nth && isApart(node, order[nth - 1])) tear(sheet, [0, top - 26, width, top - 26]);
-        else if (nth && args.includes('links')) cutLine(sheet, width, top - 26);
+        else if (nth && canCut) cutLine(sheet, width, top - 26);
         /** @type {Sides} */
         const link = [order.slice(0, nth), order.slice(nth)];
         if (nth) now.places.push({ x: begin, y: top - 38, w: width - begin, h: 20, link });

@@ -66,6 +66,9 @@ function isLeading(film, node, { event }) {
   return !isDown && LOOKS.roles[role] === LOOKS.roles.leader;
 }
 
+/** @type {(film: Film, node: number, now: Now) => boolean} */
+const takesWrites = (film, node, now) => !film.lesson.isReadOnly && isLeading(film, node, now);
+
 /** @type {(sheet: Sheet, setting: Setting, now: Now, corner: Corner) => void} */
 function server(sheet, { film, args, width }, now, { node, x, y, out }) {
   const look = lookOf(film, node, now);
@@ -118,7 +121,7 @@ function link(sheet, film, now, one, other) {
     ...(isCut ? { width: 2, dash: [2, 7] } : { width: 4 }),
   });
   if (isCut) tear(sheet, [x - dy, y + dx, x + dy, y - dx]);
-  else scissors(sheet, x, y);
+  else if (!film.lesson.isReadOnly) scissors(sheet, x, y);
   now.places.push({ x: x - 21, y: y - 21, w: 42, h: 42, link: [[one.node], [other.node]] });
 }
 
@@ -173,7 +176,7 @@ function log(sheet, { film, width }, now, { node, x, y, out }, logs, disputed) {
     const index = skipped + nth + 1,
       centre = x + (nth - (count - 1) / 2) * size;
     const box = { x: centre - size / 2 + 2, y: middle - CELL / 2, w: size - 4, h: CELL };
-    if (index === entries.length + 1 && isLeading(film, node, now)) {
+    if (index === entries.length + 1 && takesWrites(film, node, now)) {
       writeButton(sheet, now, node, box);
     } else if (index > entries.length) {
       sheet.rect('bars', box.x, box.y, box.w, box.h, { fill: 'panel', r: 6 });
@@ -198,12 +201,12 @@ function log(sheet, { film, width }, now, { node, x, y, out }, logs, disputed) {
 function value(sheet, { film }, now, { node, x, y, out }, name) {
   const [text = 'empty'] = linesOf(film, node, now.event, [name]),
     [before = 'empty'] = linesOf(film, node, now.since, [name]);
-  const leads = isLeading(film, node, now),
-    [left, top] = [x - (leads ? 72 : 46), y + out * DATA - CELL / 2];
+  const hasButton = takesWrites(film, node, now),
+    [left, top] = [x - (hasButton ? 72 : 46), y + out * DATA - CELL / 2];
   const fill = text === before ? 'panel' : 'band-1';
   sheet.rect('bars', left, top, 92, CELL, { fill, stroke: 'edge', r: 6 });
   sheet.text('text', left + 46, top + CELL / 2, text, { size: 15, bold: true, anchor: 'middle' });
-  if (leads) writeButton(sheet, now, node, { x: left + 97, y: top, w: 47, h: CELL });
+  if (hasButton) writeButton(sheet, now, node, { x: left + 97, y: top, w: 47, h: CELL });
 }
 
 /** @type {(sheet: Sheet, now: Now, node: number, box: Place) => void} */
