@@ -95,7 +95,8 @@ function harmOf(film, { harm, decision }) {
 
   if (harm.kind === 'panic') {
     const node = capitalized(nameOf(film, decision?.node ?? 0));
-    return { at: decision?.at ?? end, words: `${node} panics in your line: ${decision?.panic}.` };
+    const message = decision?.panic?.replaceAll('`', '');
+    return { at: decision?.at ?? end, words: `${node} panics in your line: ${message}.` };
   }
 
   const finding = film.findings.find(({ id }) => id === harm.id);
