@@ -95,7 +95,12 @@ fn packages(pieces: &[Piece], rules: &[Rule]) -> Result<Vec<Package>> {
         let mut own = packages_of_node(name, &bugs, engine)?;
 
         for rule in rules.iter().filter(|rule| rule.piece.node == name) {
-            rule.open_in(&mut own[0].sources)?;
+            // A variant that doesn't fit behind a switch has a package of its own.
+            let is_its_variant = |package: &Package| {
+                rule.piece.plant.as_ref().is_some_and(|variant| *variant == package.node().name)
+            };
+            let index = own.iter().position(is_its_variant).unwrap_or(0);
+            rule.open_in(&mut own[index].sources)?;
         }
         packages.extend(own);
     }
