@@ -291,7 +291,9 @@ impl LockedStore {
     }
 
     fn save(cx: &mut Context<Self>, from: NodeId, token: u64, values: Values) {
-        if token < cx.disk.get().token {
+        let largest = cx.disk.get().token;
+        let must_reject = token < largest;
+        if must_reject {
             cx.sometimes("a late write is refused");
             cx.send(from, Message::Refused { token }); // rule 3
             return;

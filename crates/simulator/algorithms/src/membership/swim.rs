@@ -320,9 +320,11 @@ impl Swim {
     /// Handles a claim about a member.
     fn on_claim<H: Host>(&mut self, cx: &mut Context<H>, member: NodeId, claim: Claim) {
         let Some(known) = self.members.get(&member).copied() else { return };
-        if claim <= known {
+        let overrides = claim > known;
+        if !overrides {
             return; // rule 3
         }
+
         if member == cx.id() {
             cx.sometimes("a live member objects to its suspicion or death");
             self.set_incarnation(cx, claim.incarnation + 1); // rule 4
