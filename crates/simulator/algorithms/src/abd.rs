@@ -262,7 +262,9 @@ impl Abd {
         if let Step::Query(newest) = &mut operation.step {
             *newest = held.max(*newest);
         }
-        if operation.answered.len() >= cx.majority() {
+
+        let quorum = cx.majority();
+        if operation.answered.len() >= quorum {
             cx.cancel_timer(Timer::Retry(phase));
             if let Some(operation) = self.open.remove(&phase) {
                 self.next_step(cx, operation);
@@ -281,8 +283,10 @@ impl Abd {
                 self.update(cx, operation, newest); // rule 2
             }
             (Step::Query(newest), Goal::Write(value)) => {
-                let seen = newest.max(self.copies.get(&operation.key).copied()); // rule 4
-                let counter = seen.map_or(0, |version| version.stamp.counter) + 1;
+                let reported = counter_of(newest);
+                let stored = counter_of(self.copies.get(&operation.key).copied()); // rule 4
+
+                let counter = reported.max(stored) + 1;
                 let stamp = Stamp { counter, writer: cx.id() };
                 self.update(cx, operation, Version { stamp, value }); // rule 1
             }
@@ -302,4 +306,9 @@ impl Operation {
             Step::Update(version) => Message::Update { phase, key, version },
         }
     }
+}
+
+/// A version's counter, or 0 if the key was never written.
+fn counter_of(version: Option<Version>) -> u64 {
+    version.map_or(0, |version| version.stamp.counter)
 }
