@@ -175,20 +175,13 @@ impl Node for Paxos {
             Message::Promise { number, accepted } if number == self.number => {
                 self.on_promise(cx, from, accepted);
             }
-            // Rule 1.
-            Message::Accept { number, proposal } if self.number <= number => {
-                self.accept(cx, number, proposal);
-                cx.send(from, Message::Accepted { number });
-            }
+            Message::Accept { number, proposal } => self.on_accept(cx, from, number, proposal),
             Message::Accepted { number } if number == self.number => self.on_accepted(cx, from),
             Message::Chosen { number, proposal } => {
                 self.accept(cx, number, proposal);
                 self.choose(cx, proposal);
             }
-            Message::Prepare { .. }
-            | Message::Promise { .. }
-            | Message::Accept { .. }
-            | Message::Accepted { .. } => {}
+            Message::Prepare { .. } | Message::Promise { .. } | Message::Accepted { .. } => {}
         }
     }
 
@@ -219,6 +212,16 @@ impl Paxos {
     fn promise(&mut self, cx: &mut Context<Self>, number: Number) {
         self.number = number;
         self.persist(cx);
+    }
+
+    /// Accepts a proposal, unless that would break a promise (rule 1).
+    fn on_accept(&mut self, cx: &mut Context<Self>, from: NodeId, ballot: Number, value: Proposal) {
+        let promised = self.number;
+        let may_accept = ballot >= promised;
+        if may_accept {
+            self.accept(cx, ballot, value);
+            cx.send(from, Message::Accepted { number: ballot });
+        }
     }
 
     fn accept(&mut self, cx: &mut Context<Self>, number: Number, proposal: Proposal) {
@@ -256,16 +259,17 @@ impl Paxos {
         cx.set_timer(Timer::Retry, RETRY_TIMEOUT..RETRY_TIMEOUT * 2);
     }
 
-    /// Phase 2: sends the proposal, once a majority has promised.
+    /// Phase 2: sends the proposal, once a majority has promised (rule 2).
     fn on_promise(&mut self, cx: &mut Context<Self>, from: NodeId, accepted: Option<Accepted>) {
         self.promises.insert(from, accepted);
         let Some(own) = self.proposal else { return };
         if self.promises.len() != cx.majority() {
             return;
         }
-        // Adopt the value with the highest ballot, or use our own if none was reported.
-        let newest = self.promises.values().flatten().max_by_key(|(number, _)| number);
-        let proposal = newest.map_or(own, |(_, proposal)| *proposal);
+
+        let reports: &[Accepted] = &Vec::from_iter(self.promises.values().flatten().copied());
+        let proposal = reports.iter().max_by_key(|(ballot, _)| ballot).map_or(own, |(_, it)| *it);
+
         self.proposal = Some(proposal);
         self.accept(cx, self.number, proposal);
         self.acceptors.insert(cx.id());
