@@ -148,14 +148,20 @@ impl Store {
     //<
     /// Returns whether a key that the transaction depends on has changed since its snapshot.
     fn has_conflict(&self, transaction: &Transaction) -> bool {
-        let newest = |key: &u64| Some(self.versions.get(key)?.last()?.0);
-        let has_changed = |key: &u64| newest(key) > Some(transaction.snapshot);
+        let has_changed = |key: &u64| self.rival_commit(*key, transaction.snapshot).is_some();
         match transaction.level {
             Level::Snapshot => transaction.writes.keys().any(has_changed),
             Level::Serializable => {
                 transaction.writes.keys().chain(&transaction.reads).any(has_changed)
             }
         }
+    }
+
+    /// Returns the last commit that wrote the key, unless the snapshot includes it.
+    fn rival_commit(&self, key: u64, snapshot: u64) -> Option<u64> {
+        let &(written, _) = self.versions.get(&key)?.last()?;
+        let is_conflict = written > snapshot;
+        is_conflict.then_some(written)
     }
 
     //>

@@ -161,7 +161,7 @@ impl Node for TwoPhaseCommit {
             }
             Timer::Votes => {
                 if self.request.is_some() {
-                    self.decide(cx, false);
+                    self.end_vote(cx, None);
                 }
             }
         }
@@ -265,13 +265,21 @@ impl TwoPhaseCommit {
             return;
         }
         if !yes {
-            self.decide(cx, false);
+            self.end_vote(cx, Some(from));
             return;
         }
         self.yes.insert(from);
         if self.yes.len() == cx.node_count() {
-            self.decide(cx, true); // rule 3
+            self.end_vote(cx, None);
         }
+    }
+
+    /// Decides after the last vote, the first no, or the timeout (rule 3).
+    #[track_caller]
+    fn end_vote(&mut self, cx: &mut Context<Self>, veto: Option<NodeId>) {
+        let yes_votes = self.yes.len();
+        let commit = veto.is_none() && yes_votes == cx.node_count();
+        self.decide(cx, commit);
     }
 
     #[track_caller]
