@@ -2,6 +2,7 @@
  * Consistent hashing: the arcs that each node owns, and the keys on them. The arguments are two
  * ring shapes, in which a node lists its points, and the hashes of the keys that it stores.
  */
+import { plural } from '../../words.js';
 import { eventAt, nameOf } from '../film.js';
 import { TONES } from '../memory.js';
 import { people } from './captions.js';
@@ -95,7 +96,9 @@ function drawing({ film, width, args: [pointName, keyName] }) {
           'text',
           list.x + 72,
           y + 8,
-          share ? `${Math.round(share * 100)} % of the ring, ${count} keys` : 'not a member',
+          share
+            ? `${Math.round(share * 100)} % of the ring, ${plural(count, 'key')}`
+            : 'not a member',
           { fill: share ? 'ink' : 'muted' },
         );
       });
