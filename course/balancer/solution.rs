@@ -151,9 +151,12 @@ impl Gateway {
         // Break ties randomly, so that the gateways don't all pick the same backend.
         cx.shuffle(&mut candidates);
         let now = cx.now();
-        let best = candidates
-            .into_iter()
-            .min_by_key(|(_, health)| (now < health.avoided_until, health.open.len()));
+        let best = candidates.into_iter().reduce(|a, b| {
+            let (a_failed, b_failed) = (now < a.1.avoided_until, now < b.1.avoided_until);
+            let (a_open, b_open) = (a.1.open.len(), b.1.open.len());
+            let prefers_a = (a_failed, a_open) <= (b_failed, b_open);
+            if prefers_a { a } else { b }
+        });
         let Some((&backend, health)) = best else { return };
         health.open.insert(id, now);
         call.asked.push(backend);

@@ -105,7 +105,8 @@ impl Gateway {
         while self.answers.front().is_some_and(|at| *at + TARGET_LATENCY < now) {
             self.answers.pop_front();
         }
-        self.open.len() < HEADROOM + self.answers.len()
+        let limit = HEADROOM + self.answers.len();
+        self.open.len() < limit
     }
 
     //>
