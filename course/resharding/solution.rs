@@ -190,8 +190,10 @@ impl Server {
         if number > self.saved.configuration.number {
             return;
         }
-        // Don't install a duplicate, since the shard may have been updated or handed off since.
-        if number == self.saved.configuration.number && !self.saved.shards.contains_key(&shard) {
+        // The sender repeats this message until it gets a confirmation.
+        let current = self.saved.configuration.number;
+        let may_install = number == current && !self.saved.shards.contains_key(&shard);
+        if may_install {
             self.saved.shards.insert(shard, data);
             self.save(cx);
         }

@@ -128,9 +128,14 @@ impl Node for HashRing {
 impl HashRing {
     /// Returns the server with the first point after the key's hash, wrapping around the ring.
     fn owner(&self, key: u64) -> NodeId {
-        let distance_to = |point: u64| point.wrapping_sub(hash(key));
-        let nearest = |server: &NodeId| self.points_of(*server).map(distance_to).min();
-        self.members.iter().copied().min_by_key(nearest).expect("one member always stays")
+        let (position, mut distances) = (hash(key), Vec::new());
+        for &server in &self.members {
+            for point in self.points_of(server) {
+                let distance = point.wrapping_sub(position);
+                distances.push((distance, server));
+            }
+        }
+        distances.into_iter().min().expect("one member always stays").1
     }
 
     fn points_of(&self, server: NodeId) -> impl Iterator<Item = u64> + use<> {
