@@ -27,8 +27,11 @@ impl Group {
     }
 
     /// The quorum size, which is 2f + 1 out of 3f + 1 nodes. Any two quorums share an honest node.
-    pub const fn quorum(self) -> usize {
-        (self.count as usize + self.liars()) / 2 + 1
+    #[expect(clippy::let_and_return, reason = "the guide leaves this statement blank")]
+    pub fn quorum(self) -> usize {
+        let (nodes, liars) = (usize::from(self.count), self.liars());
+        let quorum = (nodes + liars) / 2 + 1;
+        quorum
     }
 
     /// Returns the primary for a view. The role rotates through the nodes.
