@@ -259,8 +259,8 @@ impl Node for Kademlia {
             let ids = asked().map(|peer| peer.id.into());
             shapes.ring("ids", Key::BITS, me, ids, Some((*key).into()));
             // Show only the top four bits of each distance.
-            let distance = |peer: Contact| format!("{:04b}", (peer.id ^ key) >> (Key::BITS - 4));
-            shapes.table("distance", asked().map(|peer| (peer.node, distance(peer))));
+            let top_bits = |peer: Contact| format!("{:04b}", (peer.id ^ key) >> (Key::BITS - 4));
+            shapes.table("distance", asked().map(|peer| (peer.node, top_bits(peer))));
         } else {
             shapes.ring("ids", Key::BITS, me, self.contacts().map(|peer| peer.id.into()), None);
         }
@@ -514,21 +514,22 @@ impl Kademlia {
 
     /// Returns the contacts closest to a key, nearest first.
     fn closest(&self, key: Key) -> Vec<Contact> {
-        let mut closest: Vec<Contact> = Vec::with_capacity(COPIES + 1);
+        let mut closest: Vec<(u32, Contact)> = Vec::with_capacity(COPIES + 1);
         for contact in self.contacts() {
-            let at = closest.partition_point(|known| known.id ^ key < contact.id ^ key);
+            let distance = contact.id ^ key;
+            let at = closest.partition_point(|(known, _)| *known < distance);
             if at < COPIES {
-                closest.insert(at, contact);
+                closest.insert(at, (distance, contact));
                 closest.truncate(COPIES);
             }
         }
-        closest
+        closest.into_iter().map(|(_, contact)| contact).collect()
     }
 
     /// Whether this node is among the closest to a key, and should therefore store its value.
     fn is_responsible(&self, key: Key) -> bool {
-        let distance = self.me.id ^ key;
-        self.contacts().filter(|contact| contact.id ^ key < distance).count() < COPIES
+        let own_distance = self.me.id ^ key;
+        self.contacts().filter(|contact| contact.id ^ key < own_distance).count() < COPIES
     }
 }
 
