@@ -73,8 +73,9 @@ impl Finality {
         let after = Checkpoint { height: self.finalized.height + 1, block: BlockId::GENESIS };
         let mut new = self.votes.range(Link { target: after, source: Checkpoint::ROOT }..);
         let next = new.find(|(link, votes)| {
-            !self.links.contains(link)
-                && stakes.are_enough(votes.keys())
+            let has_won = stakes.are_enough(votes.keys());
+            has_won
+                && !self.links.contains(link)
                 && self.is_justified(link.source)
                 && link.source.height < link.target.height
                 && tree.leads_to(link.source, link.target.block)
