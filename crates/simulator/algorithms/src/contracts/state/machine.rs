@@ -69,8 +69,8 @@ pub fn execute(
     txn: &Transaction,
     show: &mut dyn FnMut(Call<'_>),
 ) -> (Outcome, u64) {
-    let cost = txn.gas.checked_add(txn.value);
-    let can_pay = cost.is_some_and(|cost| cost <= accounts.coins(txn.from));
+    let balance = accounts.coins(txn.from);
+    let can_pay = txn.gas.checked_add(txn.value).is_some_and(|cost| cost <= balance);
     if !(can_pay && Contracts::can_sign(txn.from)) {
         return (Outcome::Refused, 0);
     }
