@@ -116,7 +116,7 @@ test('each of the other mistakes in lamport shows its cause, on a phone too', as
   const mistakes = [
     [[], /Lunch\? …\d{3} .*“Sure!” is stamped …\d+, and “Lunch\?” is stamped …\d+/],
     [[...COUNTER, noShapes], /✗ Sure!.*Both are stamped 1/],
-    [[...COUNTER, LISTENS], /crash restart: 0/],
+    [[...COUNTER, LISTENS], /crash .*restart: 0/],
     [[...COUNTER, LISTENS, RESTORES], /says that “\S+” happened \w+ “\S+”, but \w+ hadn't seen/],
   ];
 
