@@ -60,8 +60,7 @@ impl Process for TwoClocks {
     fn on_request(&mut self, turn: &mut Turn<'_, Self>, id: RequestId, request: Request) {
         match request {
             Request::Post { message } => {
-                self.tick();
-                let post = Post { message, lamport: self.lamport, vector: self.vector.clone() };
+                let post = self.new_post(message);
                 self.posts.insert((post.lamport, self.me), post.clone());
                 turn.broadcast(post);
                 turn.reply(id, Response::PostOk);
@@ -93,19 +92,34 @@ impl Process for TwoClocks {
 }
 
 impl TwoClocks {
-    /// Advances both clocks for a local event.
-    fn tick(&mut self) {
-        self.lamport += 1;
+    /// Advances both clocks, and stamps a message with them.
+    fn new_post(&mut self, message: u64) -> Post {
+        let counter = self.lamport;
+        let stamp = counter + 1;
+        self.lamport = stamp;
+
+        self.tick_vector();
+        Post { message, lamport: stamp, vector: self.vector.clone() }
+    }
+
+    /// Advances both clocks past the sender's, because receiving is also an event.
+    fn receive(&mut self, post: &Post) {
+        let (counter, stamp) = (self.lamport, post.lamport);
+        let new_counter = counter.max(stamp) + 1;
+        self.lamport = new_counter;
+
+        self.merge_vector(&post.vector);
+        self.tick_vector();
+    }
+
+    fn tick_vector(&mut self) {
         self.vector[usize::from(self.me.0)] += 1;
     }
 
-    /// Merges the sender's clocks into ours, then ticks because receiving is also an event.
-    fn receive(&mut self, post: &Post) {
-        self.lamport = self.lamport.max(post.lamport);
-        for (mine, theirs) in self.vector.iter_mut().zip(&post.vector) {
+    fn merge_vector(&mut self, other: &[u64]) {
+        for (mine, theirs) in self.vector.iter_mut().zip(other) {
             *mine = (*mine).max(*theirs);
         }
-        self.tick();
     }
 
     fn find(&self, message: u64) -> Option<&Post> {
@@ -115,10 +129,18 @@ impl TwoClocks {
 
 /// Returns the happened-before relation between two distinct posts.
 fn relation(a: &Post, b: &Post) -> Relation {
-    let dominates = |x: &Post, y: &Post| x.vector.iter().zip(&y.vector).all(|(x, y)| x >= y);
-    match (dominates(b, a), dominates(a, b)) {
-        (true, false) => Relation::Before,
-        (false, true) => Relation::After,
-        _ => Relation::Concurrent,
+    if happened_before(&a.vector, &b.vector) {
+        Relation::Before
+    } else if happened_before(&b.vector, &a.vector) {
+        Relation::After
+    } else {
+        Relation::Concurrent
     }
+}
+
+fn happened_before(first: &[u64], second: &[u64]) -> bool {
+    let is_in_past = first.iter().zip(second).all(|(a, b)| a <= b);
+
+    // No post happened before itself.
+    is_in_past && first != second
 }
