@@ -53,7 +53,7 @@ pub struct PartitionedLog {
     /// Each log's committed offset, which records how far consumers have read.
     committed: BTreeMap<LogName, u64>,
     /// The offset assigned to each append, for deduplicating retries.
-    done: BTreeMap<(NodeId, Call), u64>,
+    done: BTreeMap<Key, u64>,
     /// Client requests that are waiting for responses from owners.
     open: BTreeMap<Call, Open>,
     /// The most recently assigned request ID.
@@ -68,6 +68,9 @@ pub struct Call {
     /// The request's sequence number within that boot.
     pub number: u64,
 }
+
+/// An append's idempotency key: the gateway that forwarded it, and that gateway's request ID.
+type Key = (NodeId, Call);
 
 /// A request to the owner of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -201,10 +204,8 @@ impl Node for PartitionedLog {
                 (Kind::List, keys.into_iter().map(|log| (log, What::Committed)).collect())
             }
         };
-        self.call.number += 1;
         let open = Open { request: id, asked, answered: BTreeMap::new(), kind };
-        self.open.insert(self.call, open);
-        self.forward(cx, self.call);
+        self.attempt(cx, open, None);
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -218,7 +219,9 @@ impl Node for PartitionedLog {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Retry(call): Timer) {
-        self.forward(cx, call);
+        if let Some(open) = self.open.remove(&call) {
+            self.attempt(cx, open, Some(call.number));
+        }
     }
 
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
@@ -229,6 +232,17 @@ impl Node for PartitionedLog {
 
 /// The gateway.
 impl PartitionedLog {
+    /// Forwards a request. For a retry, `previous` is the sequence number of its last attempt.
+    fn attempt(&mut self, cx: &mut Context<Self>, open: Open, previous: Option<u64>) {
+        let highest = self.call.number;
+        let key = previous.unwrap_or(highest + 1);
+        self.call.number = highest.max(key);
+
+        let call = Call { number: key, ..self.call };
+        self.open.insert(call, open);
+        self.forward(cx, call);
+    }
+
     /// Sends the outstanding requests to their owners. Requests for local logs run immediately.
     fn forward(&mut self, cx: &mut Context<Self>, call: Call) {
         let Some(open) = self.open.get(&call) else { return };
@@ -277,13 +291,7 @@ impl PartitionedLog {
         what: What,
     ) -> Reply {
         match what {
-            What::Append(message) => {
-                if let Some(offset) = self.done.get(&(gateway, call)) {
-                    return Reply::Appended(*offset); // rule 3
-                }
-                self.write(cx, Entry::Append { log, message, gateway, call });
-                Reply::Appended(self.done[&(gateway, call)])
-            }
+            What::Append(message) => self.append(cx, (gateway, call), log, message),
             What::Show(from) => Reply::Shown(self.fetch(log, from)),
             What::Commit(offset) => {
                 if self.committed.get(&log).is_none_or(|committed| *committed < offset) {
@@ -293,6 +301,22 @@ impl PartitionedLog {
             }
             What::Committed => Reply::Committed(self.committed.get(&log).copied()),
         }
+    }
+
+    /// Appends a message, unless an earlier attempt has already done so (rule 3).
+    fn append(&mut self, cx: &mut Context<Self>, key: Key, log: LogName, message: u64) -> Reply {
+        let saved = self.done.get(&key).copied();
+        let next = self.next_offset(log);
+        let (should_write, offset) = (saved.is_none(), saved.unwrap_or(next));
+
+        if should_write {
+            self.write(cx, Entry::Append { log, message, gateway: key.0, call: key.1 });
+        }
+        Reply::Appended(offset)
+    }
+
+    fn next_offset(&self, log: LogName) -> u64 {
+        self.logs.get(&log).map_or(0, Vec::len) as u64
     }
 
     fn fetch(&self, log: LogName, from: u64) -> Vec<Record> {
@@ -312,9 +336,8 @@ impl PartitionedLog {
     fn apply(&mut self, entry: Entry) {
         match entry {
             Entry::Append { log, message, gateway, call } => {
-                let messages = self.logs.entry(log).or_default();
-                self.done.insert((gateway, call), messages.len() as u64); // rule 3
-                messages.push(message);
+                self.done.insert((gateway, call), self.next_offset(log)); // rule 3
+                self.logs.entry(log).or_default().push(message);
             }
             Entry::Commit { log, offset } => {
                 self.committed.insert(log, offset);
