@@ -80,12 +80,17 @@ impl Set {
         removed
     }
 
+    /// If a replica has seen an addition but no longer has it, the addition was removed. //<
     fn merge(&mut self, other: &Self) {
         //| // TODO: a union brings back everything that only one side has removed.
         //| self.live.extend(&other.live);
         //<
-        // If a replica has seen an addition but no longer has it, the addition was removed.
-        self.live.retain(|entry| other.live.contains(entry) || !other.seen.contains(entry.1));
+        self.live.retain(|entry| {
+            let Dot(node, number) = entry.1;
+            let is_removed = !other.live.contains(entry) && number <= other.seen.get(node);
+            !is_removed
+        });
+
         self.live.extend(other.live.iter().filter(|(_, dot)| !self.seen.contains(*dot)));
         self.seen.merge(&other.seen);
         //>

@@ -92,8 +92,9 @@ impl Node for GCounter {
     fn on_message(&mut self, _: &mut Context<Self>, _: NodeId, message: Message) {
         let Message::Merge { slots } = message;
         for (node, theirs) in slots {
-            let mine = self.slots.entry(node).or_default();
-            *mine = theirs.max(*mine); // merge
+            let mine = self.slots.get(&node).copied().unwrap_or(0);
+            let merged = mine.max(theirs);
+            self.slots.insert(node, merged);
         }
     }
 
