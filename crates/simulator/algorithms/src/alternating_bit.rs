@@ -98,11 +98,8 @@ impl Node for AlternatingBit {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Data { bit, value } => {
-                if bit == self.bit {
-                    cx.agree(IN_ORDER, self.count, value);
-                    self.count += 1;
-                    self.bit = !bit; // rule 2
-                }
+                self.on_data(cx, bit, value);
+                cx.always(self.bit != bit, "only delivered values are acknowledged");
                 cx.send(from, Message::Ack { bit }); // rule 3
             }
             Message::Ack { bit } => {
@@ -120,6 +117,19 @@ impl Node for AlternatingBit {
     fn show_shapes(&self, _: &Self::Disk, shapes: &mut Shapes) {
         shapes.value("bit", u8::from(self.bit));
         shapes.value("count", self.count);
+    }
+}
+
+/// The receiver.
+impl AlternatingBit {
+    /// Delivers a value, unless it is a duplicate (rule 2).
+    fn on_data(&mut self, cx: &mut Context<Self>, bit: bool, value: u64) {
+        let is_new = bit == self.bit;
+        if is_new {
+            cx.agree(IN_ORDER, self.count, value);
+            self.count += 1;
+            self.bit = !bit;
+        }
     }
 }
 
