@@ -158,10 +158,12 @@ impl Flooding {
         }
         cx.sync(); // persist
         self.known.extend(&new);
-        for (neighbor, owed) in &mut self.owed {
-            if Some(*neighbor) != from {
+
+        for (&neighbor, owed) in &mut self.owed {
+            let should_tell = from != Some(neighbor);
+            if should_tell {
                 owed.extend(&new);
-                cx.send(*neighbor, Message::Tell { messages: new.clone() });
+                cx.send(neighbor, Message::Tell { messages: new.clone() });
             }
         }
     }
