@@ -7,6 +7,8 @@ const CONTEXT = 4;
 const FOLD_MIN = 2;
 /** Stands for the blank while the code is split into lines. */
 const BLANK = '\0';
+/** Such a comment refers to the top of the node's file, which the reader doesn't see. */
+const RULE_NUMBER = / \/\/ rules? \d[\d, and]*$/gm;
 
 /** Comments, strings, keywords and numbers, in the order of `CLASSES`. */
 const SYNTAX =
@@ -49,7 +51,7 @@ function linesOf({ code, name }) {
     if (typeof part === 'string') return part;
     return part.rule === name ? BLANK : '/* another rule */';
   };
-  const lines = code.map(textOf).join('').trimEnd().split('\n');
+  const lines = code.map(textOf).join('').replace(RULE_NUMBER, '').trimEnd().split('\n');
 
   const indentation = lines[0].search(/\S/);
   return lines.map(line => line.slice(indentation));
