@@ -98,6 +98,7 @@ impl TwoClocks {
         let stamp = counter + 1;
         self.lamport = stamp;
 
+        // The vector is a separate clock, which doesn't affect the order.
         self.tick_vector();
         Post { message, lamport: stamp, vector: self.vector.clone() }
     }
@@ -108,6 +109,7 @@ impl TwoClocks {
         let new_counter = counter.max(stamp) + 1;
         self.lamport = new_counter;
 
+        // The vector is a separate clock, which doesn't affect the order.
         self.merge_vector(&post.vector);
         self.tick_vector();
     }
