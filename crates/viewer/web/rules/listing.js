@@ -8,7 +8,7 @@ const FOLD_MIN = 2;
 /** Stands for the blank while the code is split into lines. */
 const BLANK = '\0';
 /** Such a comment refers to the top of the node's file, which the reader doesn't see. */
-const RULE_NUMBER = / \/\/ rules? \d[\d, and]*$/gm;
+const RULE_NUMBER = / *\/\/ .*\brules? \d.*/g;
 
 /** Comments, strings, keywords and numbers, in the order of `CLASSES`. */
 const SYNTAX =
