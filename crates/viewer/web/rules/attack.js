@@ -49,6 +49,8 @@ export class Attack {
       if (trial.rule.decisions > 0 && trial.findings.length === 0) runs++;
       if (runs >= runsWanted) break;
     }
+
+    if (runs === 0) throw new Error('no run reached your line');
     return { kind: 'survived', runs };
   }
 
