@@ -35,6 +35,8 @@ pub struct Blank {
 /// The rule of the current run, and what it has done so far.
 struct Open {
     name: &'static str,
+    /// Before this time, the node's own line sets the scene, and no decision is counted.
+    start_ns: u64,
     /// From this decision on, the node's own line decides again.
     until: u64,
     /// The decision to describe.
@@ -64,6 +66,7 @@ pub(crate) fn open(blanks: &'static [Blank], order: &Json) -> Result<Option<Json
 
     OPEN.set(Some(Open {
         name: blank.name,
+        start_ns: order["start"].as_u64().unwrap_or(0),
         until: order["until"].as_u64().unwrap_or(u64::MAX),
         watched: order["watched"].as_u64(),
         decisions: 0,
@@ -86,9 +89,12 @@ pub(crate) fn close() -> Json {
     })
 }
 
-/// Whether the reader writes this line in the current run.
+/// Whether the reader writes this line, at this point of the current run.
 pub fn is_open(name: &str) -> bool {
-    OPEN.with_borrow(|open| open.as_ref().is_some_and(|open| open.name == name))
+    let (_, now) = splitbrain_core::running_handler();
+    let applies = |open: &Open| open.name == name && now.as_nanos() >= open.start_ns;
+
+    OPEN.with_borrow(|open| open.as_ref().is_some_and(applies))
 }
 
 /// The result of the open rule. `usual` is the result of the node's own line.

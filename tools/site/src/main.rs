@@ -27,7 +27,11 @@ fn main() -> Result<()> {
     write(&Path::new(&workspace).join("rules.json"), &rules::describe(&rules).to_string())?;
 
     let mut descriptions = Map::new();
-    for (id, piece) in ids.into_iter().zip(&pieces) {
+    for (id, mut piece) in ids.into_iter().zip(pieces) {
+        for (_, _, diff) in &mut piece.bugs {
+            rules.iter().for_each(|rule| rule.conceal_in(diff));
+        }
+
         let mut description = json!(piece);
         description["modules"] = piece.modules();
         descriptions.insert(id, description);

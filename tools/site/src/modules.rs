@@ -32,6 +32,10 @@ codegen-units = 1
 lto = 'off'
 panic = 'abort'
 strip = true
+overflow-checks = true # a reader's rule can give a node any number
+
+[profile.release.package.'*']
+overflow-checks = false
 ";
 
 /// The package of one node.

@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use splitbrain_builder::Sources;
-use splitbrain_viewer::pieces::Piece;
+use splitbrain_viewer::pieces::{Diff, Piece};
 
 use crate::blank::Blank;
 use crate::{FIGURES, bridge};
@@ -127,6 +127,22 @@ impl Rule {
         let rewritten = format!("{} {switch};", self.blank.head());
         text.replace_range(start..start + original.len(), &rewritten);
         Ok(())
+    }
+
+    /// Hides the node's own line in a bug's diff, which a lesson may show before the rule.
+    pub(crate) fn conceal_in(&self, diff: &mut Diff) {
+        if !self.blank.file.ends_with(&diff.file) {
+            return;
+        }
+
+        let head = self.blank.head();
+        for (sign, text) in diff.hunks.iter_mut().flatten() {
+            if *sign != '+'
+                && let Some((indentation, _)) = text.split_once(head)
+            {
+                *text = format!("{indentation}{head} /* a rule that you write in the guide */;");
+            }
+        }
     }
 
     /// The rule's entry in the module's list of blanks.

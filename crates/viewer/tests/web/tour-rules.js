@@ -158,9 +158,9 @@ describe('chromium', () => {
     await open('raft.html');
     const card = await Card.load(page, 'raft-majority');
 
-    for (const key of ['replicas', '*', '1', 'Delete', '2', '>', 'cx.node_count()']) {
-      await card.press(key);
-    }
+    for (const key of ['replicas', '*', '1', 'Delete', '2', '>', 'Attack it']) await card.press(key);
+    assert.match(await card.verdict(), /^Not valid Rust/);
+    await card.press('cx.node_count()');
     assert.equal(await card.answer(), 'replicas * 2 > cx.node_count()');
     assert.notEqual(await page.run('document.activeElement.tagName'), 'TEXTAREA');
 
@@ -182,7 +182,10 @@ describe('chromium', () => {
 
     await open('index.html');
     await open('raft.html');
-    assert.equal(await (await Card.load(page, others[0])).answer(), 'false');
+    const edited = await Card.load(page, others[0]);
+    assert.equal(await edited.answer(), 'false');
+    await edited.press('Back to the answer');
+    assert.equal(await edited.answer(), RULES[others[0]].right[1]);
     assert.match(await (await Card.load(page, others[1])).textOf('.outcome'), /^✓ Survived earlier/);
 
     const card = await Card.load(page, last);

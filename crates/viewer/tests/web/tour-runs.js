@@ -1,10 +1,14 @@
 /**
  * `node tour-runs.js NODES_JS` prints what every figure and demo does with this module: with each
- * of its bugs, with each rule turned off, and under seeded random clicks. `cargo xtask tour` only
- * replaces the tour's WebAssembly when this output changes.
+ * of its bugs, with each rule turned off, and under seeded random clicks. It also prints how each
+ * listed answer fares in its rule's saved runs. `cargo xtask tour` only replaces the tour's
+ * WebAssembly when this output changes.
  */
+import { Attack, attempts } from '../../web/rules/attack.js';
+import { filmed } from '../../web/stage/engine.js';
 import { turnLength } from '../../web/stage/turns.js';
 import { PIECES, clickAtRandom, headlessEngine, openLink } from './headless.js';
+import { readAsset, readModule } from './tour-assets.js';
 
 const engine = headlessEngine(process.argv[2]);
 // Node.js 20 can deadlock if its event loop runs empty while V8 is compiling in the background.
@@ -28,6 +32,15 @@ for (const { id, bugs, plant } of PIECES) {
   for (const { name, min } of player.film.header.sliders ?? []) {
     await player.change(() => ({ set: { [name]: min } }));
     describe(player);
+  }
+}
+
+const module = readModule('nodes', process.argv[2]);
+const kept = {};
+for (const rule of Object.values(readAsset('rules'))) {
+  for (const text of [...rule.right, ...rule.wrong]) {
+    const attack = new Attack(order => filmed(module, order, kept), rule, text);
+    for (const { run } of attempts(rule, 0)) console.log(JSON.stringify(await attack.trial(run)));
   }
 }
 process.stdout.write('', () => process.exit());

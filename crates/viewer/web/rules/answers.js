@@ -18,6 +18,6 @@ export function saveDraft(name, text) {
 /** @type {(name: string, text: string) => void} */
 export function saveAnswer(name, text) {
   store.set(`rule/${name}/answer`, text);
-  store.set(`rule/${name}/draft`, '');
+  saveDraft(name, text);
   announceStoreChange();
 }

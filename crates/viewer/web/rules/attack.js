@@ -5,7 +5,7 @@
  * Only behavior counts. An answer loses a run only if the node's own line does better in it.
  */
 import { generateRun } from './generate.js';
-import { isWait, parseRun, trialScript, turnsOf } from './runs.js';
+import { answerOrder, isWait, parseRun, trialScript, turnsOf } from './runs.js';
 
 const RUNS_USUAL = 300;
 /** Generating gives up after this many tries for each wanted run. */
@@ -34,8 +34,11 @@ export class Attack {
     return (await this.trial({ headers: [], steps: [] }, { until: 0 })).error;
   }
 
-  /** @returns {Promise<RuleVerdict>} */
-  async verdict(runsWanted = this.rule.runs ?? RUNS_USUAL) {
+  /**
+   * The answer must also survive the run that beat the reader's previous one.
+   * @type {(options?: { runsWanted?: number, previous?: RuleRun }) => Promise<RuleVerdict>}
+   */
+  async verdict({ runsWanted = this.rule.runs ?? RUNS_USUAL, previous } = {}) {
     const error = await this.error();
     if (error) return { kind: 'rejected', error };
 
@@ -49,6 +52,9 @@ export class Attack {
       if (trial.rule.decisions > 0 && trial.findings.length === 0) runs++;
       if (runs >= runsWanted) break;
     }
+
+    const harm = previous && (await this.#harm({ run: previous }, await this.trial(previous)));
+    if (harm) return this.#explain(previous, harm);
 
     if (runs === 0) throw new Error('no run reached your line');
     return { kind: 'survived', runs };
@@ -69,7 +75,7 @@ export class Attack {
     const order = {
       node: rule.node,
       trial: trialScript(rule, run),
-      rule: { name: rule.name, text, ...options },
+      rule: { ...answerOrder(rule, run, text), ...options },
     };
     return JSON.parse(new TextDecoder().decode(await this.send(order)));
   }
@@ -90,38 +96,48 @@ export class Attack {
     return id ? { kind: 'finding', id } : undefined;
   }
 
-  /** @type {(found: RuleRun, harm: Harm) => Promise<RuleLoss>} */
-  async #explain(found, harm) {
-    // The words for a lack of progress describe the whole run, so that must stay as it is.
-    const run = harm.kind === 'no progress' ? found : await this.#shrink(found, harm);
+  /** @type {(run: RuleRun, harm: Harm) => Promise<RuleLoss>} */
+  async #explain(run, harm) {
+    /** @type {RuleLoss} */
+    const loss = { kind: 'lost', run, harm, decision: await this.#culprit(run, harm) };
 
-    const watched = await this.#blame(run, harm);
-    const decision = watched === null ? null : (await this.trial(run, { watched })).rule.watched;
-    return { kind: 'lost', run, harm, decision };
+    // The words for a lack of progress describe the whole run, so that must stay as it is.
+    return harm.kind === 'no progress' ? loss : this.#shrink(loss);
   }
 
-  /** Removes steps until every remaining move is needed. */
-  async #shrink(/** @type {RuleRun} */ found, /** @type {Harm} */ harm) {
-    let run = found;
+  /** Removes steps until every remaining move is needed. @param {RuleLoss} found */
+  async #shrink(found) {
+    let loss = found;
     /** @param {string[]} steps */
     const tryOnly = async steps => {
-      const shorter = { ...run, steps };
-      const result = await this.#harm({ run: shorter }, await this.trial(shorter));
-      if (JSON.stringify(result) === JSON.stringify(harm)) run = shorter;
+      const run = { ...loss.run, steps };
+      const harm = await this.#harm({ run }, await this.trial(run));
+      if (JSON.stringify(harm) !== JSON.stringify(loss.harm)) return;
+
+      // Otherwise, the blame could move to a server that only reveals the damage later.
+      const decision = await this.#culprit(run, loss.harm);
+      if (!movesOn(loss.decision, decision)) loss = { ...loss, run, decision };
     };
 
-    for (let before = Infinity; run.steps.length < before;) {
-      before = run.steps.length;
+    for (let before = Infinity; loss.run.steps.length < before;) {
+      before = loss.run.steps.length;
 
-      for (let index = turnsOf(run.steps).length - 1; index >= 0; index--) {
-        await tryOnly(turnsOf(run.steps).filter((_, other) => other !== index).flat());
+      for (let index = turnsOf(loss.run.steps).length - 1; index >= 0; index--) {
+        await tryOnly(turnsOf(loss.run.steps).filter((_, other) => other !== index).flat());
       }
       // A move may be needless although the wait after it isn't.
-      for (let index = run.steps.length - 1; index >= 0; index--) {
-        if (!isWait(run.steps[index])) await tryOnly(run.steps.filter((_, it) => it !== index));
+      for (let index = loss.run.steps.length - 1; index >= 0; index--) {
+        const { steps } = loss.run;
+        if (!isWait(steps[index])) await tryOnly(steps.filter((_, other) => other !== index));
       }
     }
-    return run;
+    return loss;
+  }
+
+  /** @type {(run: RuleRun, harm: Harm) => Promise<Decision | null>} */
+  async #culprit(run, harm) {
+    const watched = await this.#blame(run, harm);
+    return watched === null ? null : (await this.trial(run, { watched })).rule.watched;
   }
 
   /**
@@ -173,4 +189,10 @@ function fallsShort(trial, usual, { percent, traffic }) {
   const sendsTooMany = traffic !== null && trial.messages > usual.messages * traffic;
 
   return servesTooFew || sendsTooMany;
+}
+
+/** @type {(before: Decision | null, after: Decision | null) => boolean} */
+function movesOn(before, after) {
+  if (!before || !after) return false;
+  return after.node !== before.node && after.at > before.at;
 }

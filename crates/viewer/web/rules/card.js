@@ -17,6 +17,9 @@ import { tellStory } from './story.js';
 import { Theater } from './theater.js';
 import { defeat, earlierSurvival, note, rejection, survival } from './verdict.js';
 
+const RUN = 'Attack it';
+const RESTORE = 'Back to the answer that survived';
+
 /** The cards of a page take turns with one instance of the module. */
 const kept = {};
 
@@ -42,7 +45,9 @@ class Card {
   #lastLoss;
   #verdict = h('div', { className: 'outcome', role: 'status' });
   #help = h('div', { 'aria-live': 'polite' });
+  #runButton = h('button', { type: 'button', className: 'play', onclick: () => this.#run() }, RUN);
   #helpButton = h('button', { type: 'button', onclick: () => this.#showHelp() }, 'Hint');
+  #restoreButton = h('button', { type: 'button', onclick: () => this.#restore() }, RESTORE);
 
   /** @param {SendOrder} send @param {RuleSpec} rule @param {RuleStory} scene */
   constructor(send, rule, scene) {
@@ -53,11 +58,8 @@ class Card {
     this.editor = new Editor(rule, { onChange: () => this.#edited(), onSubmit: () => this.#run() });
 
     this.editor.text = savedDraft(rule.name);
-    const isSolved = this.editor.text !== '' && this.editor.text === savedAnswer(rule.name);
-    if (isSolved) fill(this.#verdict, earlierSurvival(rule));
+    this.#compareWithSaved();
 
-    const run = h('button', { type: 'button', className: 'play', onclick: () => this.#run() });
-    run.textContent = 'Attack it';
     this.frame = h(
       'div',
       { className: 'frame' },
@@ -69,7 +71,7 @@ class Card {
         listing(rule, this.editor.blank),
         this.editor.names(),
         this.editor.pad(),
-        h('div', { className: 'bar' }, run, this.#helpButton),
+        h('div', { className: 'bar' }, this.#runButton, this.#helpButton, this.#restoreButton),
         this.#help,
         this.#verdict,
       ),
@@ -85,6 +87,20 @@ class Card {
 
     this.theater.element.classList.toggle('outdated', this.theater.story !== this.scene);
     saveDraft(this.rule.name, this.editor.text);
+    this.#compareWithSaved();
+  }
+
+  #compareWithSaved() {
+    const saved = savedAnswer(this.rule.name);
+
+    this.#restoreButton.hidden = !saved || saved === this.editor.text;
+    if (saved && saved === this.editor.text) fill(this.#verdict, earlierSurvival(this.rule));
+  }
+
+  #restore() {
+    this.editor.text = savedAnswer(this.rule.name);
+    this.#runButton.focus({ preventScroll: true });
+    this.#edited();
   }
 
   async #run() {
@@ -104,11 +120,11 @@ class Card {
   /** @param {string} text @param {AbortSignal} signal */
   async #judge(text, signal) {
     const { send, rule } = this;
-    const verdict = await new Attack(send, rule, text, signal).verdict();
+    const verdict = await new Attack(send, rule, text, signal).verdict({ previous: this.#lastLoss });
 
     if (verdict.kind === 'rejected') {
       signal.throwIfAborted();
-      this.editor.field.setSelectionRange(verdict.error.place[1], verdict.error.place[1]);
+      this.editor.moveCaret(verdict.error.place[1]);
       fill(this.#verdict, rejection(text, verdict.error));
       this.#verdict.scrollIntoView({ block: 'nearest' });
       return;
@@ -122,6 +138,7 @@ class Card {
 
     if (verdict.kind === 'survived') {
       saveAnswer(rule.name, text);
+      this.#restoreButton.hidden = true;
       fill(this.#verdict, survival(rule, verdict.runs));
     } else {
       this.#lastLoss = run;

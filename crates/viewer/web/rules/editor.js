@@ -43,6 +43,11 @@ export class Editor {
     this.sizer.dataset.text = text;
   }
 
+  /** A reader who taps tokens can't see the caret, so theirs stays put. @param {number} position */
+  moveCaret(position) {
+    if (document.activeElement === this.field) this.field.setSelectionRange(position, position);
+  }
+
   /** The names in scope, each with its type and its meaning. */
   names() {
     const items = this.rule.inputs.map(([text, type, meaning]) =>
@@ -60,7 +65,8 @@ export class Editor {
   pad() {
     const tokens = tokensOf(this.rule);
     const known = [...tokens, ...this.rule.inputs.map(([text]) => text)];
-    const erase = this.#button('⌫', before => removeLast(before, known));
+    const hasSelection = () => this.field.selectionStart < this.field.selectionEnd;
+    const erase = this.#button('⌫', before => (hasSelection() ? before : removeLast(before, known)));
     erase.ariaLabel = 'Delete the last token';
 
     const keys = tokens.map(token => this.#key(token));

@@ -50,6 +50,21 @@ export function settingOf(
   return header?.slice(`${name}: `.length) ?? rule[name];
 }
 
+/**
+ * The part of an order that puts an answer into the node. It takes over once the setup has ended,
+ * so that the scene is true whatever the answer does.
+ * @type {(rule: RuleSpec, run: RuleRun, text: string) => object}
+ */
+export function answerOrder(rule, run, text) {
+  // In a script, a move takes one nanosecond.
+  /** @param {string} step */
+  const duration = step => (isWait(step) ? parseInt(step.slice('wait '.length)) * 1e6 : 1);
+  const setup = listed(settingOf(rule, run, 'setup'), ';');
+  const end = setup.reduce((time, step) => time + duration(step), 0);
+
+  return { name: rule.name, text, start: end > 0 ? end + 1 : 0 };
+}
+
 /** A script that is only judged. @type {(rule: RuleSpec, run: RuleRun) => string} */
 export function trialScript(rule, run) {
   const headers = headersOf(rule, run).filter(header => !DRAWING.includes(nameOf(header)));

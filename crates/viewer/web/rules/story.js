@@ -3,7 +3,7 @@ import { complaint, nameOf, readFilm } from '../stage/film.js';
 import { listed } from '../stage/lesson.js';
 import { requestLabel } from '../stage/moves.js';
 import { loadViews } from '../stage/scenery.js';
-import { storyScript } from './runs.js';
+import { answerOrder, storyScript } from './runs.js';
 
 /** How to say a move for which the rule has no `say: step` line. @type {[RegExp, string][]} */
 const SENTENCES = [
@@ -36,7 +36,7 @@ export async function tellStory(send, rule, run, { text, loss } = { text: '' }) 
     node: rule.node,
     source: { script: storyScript(rule, run) },
     play: {},
-    rule: text ? { name: rule.name, text } : undefined,
+    rule: text ? answerOrder(rule, run, text) : undefined,
   };
   const film = readFilm(await send(order));
   film.lesson.isReadOnly = true;
@@ -127,12 +127,11 @@ function endAt(film, end) {
  */
 function insertDecision(film, { node, at }) {
   const { paragraphs } = film;
-  const time = Math.max(at, film.begin);
-  const index = Math.max(0, paragraphs.findLastIndex(({ from }) => from < time));
+  const index = Math.max(0, paragraphs.findLastIndex(({ from }) => from < at));
   const text = `${capitalized(nameOf(film, node))} runs your line.`;
 
-  paragraphs.splice(index + 1, 0, { from: time, to: paragraphs[index].to, text, code: [] });
-  paragraphs[index].to = time;
+  paragraphs.splice(index + 1, 0, { from: at, to: paragraphs[index].to, text, code: [] });
+  paragraphs[index].to = at;
   return index + 1;
 }
 

@@ -7,7 +7,7 @@ import { parseRun } from '../../../web/rules/runs.js';
 import { tellStory } from '../../../web/rules/story.js';
 import { append, tokensOf } from '../../../web/rules/tokens.js';
 import { scenery } from '../../../web/stage/scenery.js';
-import { PAGES, readPage } from '../tour-assets.js';
+import { PAGES, readAsset, readPage } from '../tour-assets.js';
 import { internalNames } from '../wording.js';
 import { RULES, attack, send, storyOf } from './headless.js';
 
@@ -54,6 +54,25 @@ test('thirty rules are spread over at least fifteen lessons', () => {
   assert.ok(shown.filter(rules => rules.length > 0).length >= 15);
 });
 
+test('the blame goes to the leader that commits too early, not to the one that replaces it', async () => {
+  const { decision } = await attack(RULES['raft-own-term'], 'true').verdict();
+
+  assert.deepEqual([decision.node, ...decision.inputs.slice(0, 2)], [0, '1', '3']);
+});
+
+test("a bug's diff doesn't give away a rule", () => {
+  const lines = Object.values(readAsset('pieces')).flatMap(({ node, bugs }) =>
+    bugs.flatMap(([, , diff]) => diff.hunks.flat().map(([sign, text]) => ({ node, sign, text }))),
+  );
+  const isBlank = ({ node, sign, text }) =>
+    sign !== '+' &&
+    Object.values(RULES).some(rule => rule.node.startsWith(node) && text.includes(rule.blank));
+  const blanks = lines.filter(isBlank);
+
+  assert.ok(blanks.length > 0);
+  for (const { text } of blanks) assert.match(text, /= \/\*.*\*\/;$/);
+});
+
 for (const rule of Object.values(RULES)) {
   describe(rule.name, () => {
     test('three right answers survive every run', async () => {
@@ -75,6 +94,7 @@ for (const rule of Object.values(RULES)) {
         assert.equal(verdict.decision?.inputs.length, rule.inputs.length, text);
 
         const { film, decisionStep } = await storyOf(rule, text, verdict);
+        assert.ok(verdict.decision.at >= film.begin, text);
         assert.ok(decisionStep > 0 && film.paragraphs.length <= STEPS_MAX, text);
         assert.deepEqual(internalNames(wordsOf(film)), [], text);
       }

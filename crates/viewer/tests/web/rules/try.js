@@ -43,8 +43,8 @@ async function listAnswers() {
   }
 }
 
-async function printStory(runs) {
-  const verdict = await attack(rule, answer).verdict(runs);
+async function printStory(runsWanted) {
+  const verdict = await attack(rule, answer).verdict({ runsWanted });
   console.log(await summary(answer, verdict));
   if (verdict.kind !== 'lost') return;
 
@@ -69,7 +69,7 @@ async function listSurvivors() {
       continue;
     }
 
-    const verdict = await attack(rule, text).verdict(longSearch);
+    const verdict = await attack(rule, text).verdict({ runsWanted: longSearch });
     if (verdict.kind === 'lost') console.log(`MISSED            ${text}\n${formatRun(verdict.run)}`);
     else console.log(`differs, survives ${text}`);
   }
