@@ -136,6 +136,7 @@ describe('chromium', () => {
     assert.match(await card.submit('/* é😀 */ replica > 1'), /^Not valid Rust: .*replicas/);
     assert.equal(await card.textOf('.outcome mark'), 'replica');
 
+    assert.match(await card.submit('replicas > 1; '), /^✗ Your rule lost/);
     assert.match(await card.submit('loop { break true }'), /^Not supported in this page:/);
     assert.match(await card.submit('replicas - 2 > 0'), /S1 panics .*subtract with overflow/);
   });

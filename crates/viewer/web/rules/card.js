@@ -104,6 +104,10 @@ class Card {
   }
 
   async #run() {
+    // The page already shows the statement's semicolon, but fingers type it anyway.
+    const text = this.editor.text.trimEnd();
+    if (text.endsWith(';')) this.editor.text = text.slice(0, -1);
+
     this.#attack?.abort();
     const { signal } = (this.#attack = new AbortController());
     this.#verdict.ariaBusy = 'true';

@@ -34,8 +34,8 @@ export class Theater {
       'div',
       { className: 'theater' },
       screen(this.player, new Gestures(this.player)),
-      this.#steps,
       h('div', { className: 'bar' }, this.#play),
+      this.#steps,
     );
 
     this.player.listeners.push(() => this.#update());

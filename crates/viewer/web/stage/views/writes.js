@@ -25,24 +25,30 @@ export function commits({ states }, name) {
 }
 
 /**
- * The writes so far, each with its fate. With a log, a write is lost if it was committed and an
- * entry from a later term was then committed in its place. Without one, the latest confirmed write
- * is lost if no node stores it.
+ * The writes so far, each with its fate. With a log, a write is lost if it was committed and another
+ * entry was then committed in its place, provided that this is from a later term or that no log has
+ * the write any more. Without a log, the latest confirmed write is lost if no node stores it.
  * @type {(film: Film, name: string, committed: Commit[], now: Now) =>
  * { call: Call, value: string, fate: string }[]}
  */
 export function writes({ calls, states, lesson }, name, committed, { time, event }) {
   const all = calls.filter(it => it.begin <= time && it.asked.startsWith('write '));
   const latest = all.findLast(it => it.end <= time && it.outcome === 'ok');
-  const tables = (states.shape.get(name) ?? [])
-    .map(part => part.at(event))
-    .flatMap(it => (it?.kind === 'table' ? [it.rows.map(row => row.join('='))] : []));
+  const shapes = (states.shape.get(name) ?? []).map(part => part.at(event));
+  const tables = shapes.flatMap(it => (it?.kind === 'table' ? [it.rows.map(row => row.join('='))] : []));
+  const logged = shapes.flatMap(it => (it?.kind === 'log' ? it.entries.map(([, text]) => text) : []));
+
+  /** @type {(own: Commit, other: Commit) => boolean} */
+  const isReplacedBy = (own, other) => {
+    const tookItsPlace = other.index === own.index && other.event > own.event;
+    return tookItsPlace && (other.term > own.term || !logged.includes(own.text));
+  };
   return all.map(call => {
     const text = call.asked.slice('write '.length),
       [, number] = text.split('=');
     const own = committed.find(it => it.text === text);
     const isLost = own
-      ? committed.some(it => it.index === own.index && it.term > own.term && it.event > own.event)
+      ? committed.some(other => isReplacedBy(own, other))
       : call === latest && tables.length > 0 && !tables.flat().includes(text);
     const unknown = own ? 'committed' : 'unconfirmed';
     const outcome = { ok: 'saved', failed: 'rejected', unknown }[call.outcome];
