@@ -146,7 +146,7 @@ class Card {
       fill(this.#verdict, survival(rule, verdict.runs));
     } else {
       this.#lastLoss = run;
-      fill(this.#verdict, defeat(story.harm));
+      fill(this.#verdict, defeat(story.harm, text, this.editor.blank));
     }
     this.#present(story, loss?.decision);
   }

@@ -69,8 +69,10 @@ export class Editor {
     const erase = this.#button('⌫', before => (hasSelection() ? before : removeLast(before, known)));
     erase.ariaLabel = 'Delete the last token';
 
+    const clear = h('button', { type: 'button', className: 'token', onclick: () => this.#clear() }, 'Clear');
+
     const keys = tokens.map(token => this.#key(token));
-    return h('div', { className: 'pad', role: 'group', 'aria-label': 'Tokens' }, keys, erase);
+    return h('div', { className: 'pad', role: 'group', 'aria-label': 'Tokens' }, keys, erase, clear);
   }
 
   /** @param {string} token */
@@ -97,6 +99,11 @@ export class Editor {
     const onpointerdown = event => (isMouse = event.pointerType === 'mouse');
 
     return h('button', { type: 'button', className: 'token', onclick, onpointerdown }, label);
+  }
+
+  #clear() {
+    this.text = '';
+    this.#changed();
   }
 
   #changed() {

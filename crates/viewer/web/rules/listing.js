@@ -20,7 +20,8 @@ export function listing(rule, editor) {
   const lines = linesOf(rule);
   const blank = lines.findIndex(line => line.includes(BLANK));
   const bodyStart = 1 + lines.findIndex(line => line.endsWith('{'));
-  const shownStart = Math.max(bodyStart, blank - CONTEXT);
+  const isShort = blank - CONTEXT - bodyStart < FOLD_MIN;
+  const shownStart = isShort ? bodyStart : blockStart(lines, blank - CONTEXT, blank);
   const shownEnd = Math.min(lines.length - 1, blank + 1 + CONTEXT);
 
   /** @type {(start: number, end: number) => HTMLElement[]} */
@@ -42,6 +43,19 @@ export function listing(rule, editor) {
     folded(rows(shownEnd, lines.length - 1)),
     rows(lines.length - 1, lines.length),
   );
+}
+
+/**
+ * Moves a start forward until the lines before the blank close no block that they didn't open.
+ * @type {(lines: string[], start: number, blank: number) => number}
+ */
+function blockStart(lines, start, blank) {
+  let depth = 0;
+  for (let index = start; index < blank; index++) {
+    if (lines[index].trim().startsWith('}') && depth-- === 0) return blockStart(lines, index + 1, blank);
+    if (lines[index].endsWith('{')) depth++;
+  }
+  return start;
 }
 
 /** The function may have another rule's blank too, whose answer stays hidden. @param {RuleSpec} rule */

@@ -14,7 +14,7 @@ export function tokensOf({ gives, inputs, tokens }) {
   const all = [
     ...(gives === 'bool' ? [...COMPARISONS, ...LOGIC] : ['.max(', '.min(']),
     ...when(INTEGER, ARITHMETIC),
-    ...when(/^\(/, ['.0', '.1']),
+    ...(inputs.some(([, type]) => type.includes('(')) ? ['.0', '.1'] : []),
     ...when(/^Option</, ['Some(', 'None']),
     ...tokens,
     '(',

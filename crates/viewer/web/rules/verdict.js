@@ -26,8 +26,18 @@ export function rejection(text, { kind, place: [start, end], message }) {
   return h('div', { className: 'note bad' }, words, isQuoted && quote);
 }
 
-/** @param {string} harm */
-export const defeat = harm => note('bad', '✗ Your rule lost.', harm);
+/**
+ * On a phone, the blank is out of sight by now, so this repeats the answer and leads back to it.
+ * @type {(harm: string, text: string, blank: HTMLElement) => HTMLElement}
+ */
+export function defeat(harm, text, blank) {
+  const onclick = () => blank.scrollIntoView({ block: 'start' });
+  const back = h('button', { type: 'button', onclick }, 'Edit');
+
+  const element = note('bad', '✗ Your rule lost.', harm);
+  element.append(h('div', { className: 'reminder' }, h('code', null, text), back));
+  return element;
+}
 
 /** @type {(rule: RuleSpec, runs: number) => HTMLElement} */
 export const survival = (rule, runs) => note('good', `✓ Survived ${runs} runs.`, rule.then);
