@@ -138,14 +138,15 @@ for (const device of DEVICES) describe(device.name, () => {
     assert.equal(await survive(), 'Survived with 2 of 3 stars');
     await checkOnScreen('.plan input');
 
-    // Today's size, the next size up, a plan without headroom, and no number.
-    for (const wrong of ['8', '16', '2.6 * 3', 'many']) {
+    // A guess, the answer to the question before, a plan without headroom, and no number.
+    for (const wrong of ['10', '12', '2.6 * 8', 'many']) {
       assert.equal(await reader.plan(wrong), 'Survived with 2 of 3 stars', wrong);
     }
     assert.equal(await earned(), 2);
     await checkAccessibility();
 
-    assert.equal(await reader.plan('12 cores'), 'Survived with 3 of 3 stars');
+    assert.match(await reader.text('#scaling-plan'), /4 times the users/);
+    assert.equal(await reader.plan('15 cores'), 'Survived with 3 of 3 stars');
     await reload();
     assert.equal(await earned(), 3);
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseEstimate } from '../../web/scaling/arithmetic.js';
+import { isGoodPlan } from '../../web/scaling/capacity-plan.js';
 import { layOut } from '../../web/scaling/layout.js';
 import { readShared } from '../../web/scaling/links.js';
 import { grade } from '../../web/scaling/numbers.js';
@@ -14,6 +15,13 @@ const board = (counts, regions = ['Virginia']) => ({
   regions,
   machines: regions.flatMap((_, region) => Object.entries(counts).flatMap(([tier, length]) =>
     Array.from({ length }, (_, nth) => ({ tier, region, shard: Math.floor(nth / 4) })))),
+});
+
+test('a capacity plan must be close, or rounded up', () => {
+  const level = { estimates: [{ tier: 'app', unit: 'cores', answer: 2.6 }] };
+  const plans = [10, 2.6 * 3 * 1.3, 11, (2.6 * 3) / 0.7, 12, 13];
+
+  assert.deepEqual(plans.filter(cores => isGoodPlan(level, 3, cores)), [11, (2.6 * 3) / 0.7, 12]);
 });
 
 test('an estimate can be written in the usual ways', () => {

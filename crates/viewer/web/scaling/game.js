@@ -42,6 +42,8 @@ export class Game {
   hintsShown = 0;
   /** The estimate that the reader has just made. @type {number | null} */
   answered = null;
+  /** How often the reader has missed the question in capacity-plan.js. */
+  missedPlans = 0;
   notice = '';
   #pending = Promise.resolve();
   /** The latest simulation. @type {Promise<Scaling.Report | null> | null} */
