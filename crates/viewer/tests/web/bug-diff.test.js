@@ -78,6 +78,9 @@ test("the playground shows the chosen bug's lines, and a title only while it's t
   await open('&set.backend=6');
   assert.equal(await hasTitle(), false);
 
+  await open('&move=1000000000+crash+n3');
+  assert.equal(await hasTitle(), false);
+
   await open('&bug=balancer/hedges-at-once');
   assert.deepEqual(await shownChanges(stage), changesIn('course/balancer/bugs/hedges-at-once.patch'));
   assert.deepEqual(await violations(page), []);

@@ -1,6 +1,7 @@
 /** A task's result is only shown for the runs of which it is true. These tests need no browser. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { isScripted, networkSettings } from '../../web/stage/controls.js';
 import { Gestures } from '../../web/stage/gestures.js';
 import { isDone } from '../../web/stage/goals.js';
 import { Tasks } from '../../web/stage/tasks.js';
@@ -45,6 +46,15 @@ for (const [name, solution, other, reminder] of [
   });
 }
 
+test("a reminder has the slider's own words", async () => {
+  const tasks = await openTasks('idempotency-key');
+  await tasks.begin();
+  await tasks.player.change(() => ({ loss: 35, latency: 40 }));
+  tasks.player.seek(Infinity);
+
+  assert.equal(tasks.reminder, ' For this task, put Latency back to 20ms.');
+});
+
 test('a crash or another bug takes the result of a load task away', async () => {
   const hotKey = await openTasks('hot-key');
   await slide(hotKey, { skew: 0 });
@@ -87,13 +97,18 @@ test('a result states no quantity if several positions of a slider lead to it', 
   const wrong = [];
 
   for (const { id } of PIECES.filter(({ source }) => /^goal: .*\bset /m.test(source.script))) {
-    const { header, lesson, states } = (await openLink(ENGINE, `piece=${id}`)).film;
-    const quorum = { name: 'quorum', min: 1, max: states.nodes, step: 1 };
-    const sliders = [...(header.sliders ?? []), quorum];
-    const isLoose = goal =>
-      goal.startsWith('set ') && sliders.some(slider => positionsMeeting(goal, slider) > 1);
+    const { film } = await openLink(ENGINE, `piece=${id}`);
+    const network = isScripted(film) ? networkSettings(film) : [];
+    const sliders = [...(film.header.sliders ?? []), ...network];
 
-    const loose = lesson.tasks.filter(({ goals }) => goals.some(isLoose));
+    const isLoose = goal => {
+      const slider = sliders.find(({ name }) => name === goal.split(' ')[1]);
+      assert.ok(slider, `${id}: "${goal}" names no slider`);
+      return positionsMeeting(goal, slider) > 1;
+    };
+    const looseGoals = ({ goals }) => goals.filter(goal => goal.startsWith('set ') && isLoose(goal));
+
+    const loose = film.lesson.tasks.filter(task => looseGoals(task).length > 0);
     wrong.push(...loose.filter(({ then }) => QUANTITY.test(then)).map(({ then }) => `${id}: ${then}`));
   }
 

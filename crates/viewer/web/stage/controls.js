@@ -89,17 +89,32 @@ export const scriptSliders = player =>
     ),
   );
 
-/** The sliders for message loss, latency and quorum size. @type {(it: Player) => HTMLElement[]} */
+/**
+ * Message loss, latency and quorum size, which a script has without declaring them.
+ * @type {(film: Film) => (Slider & { name: 'loss' | 'latency' | 'quorum' })[]}
+ */
+export function networkSettings({ header: { script }, states: { nodes } }) {
+  const { latency, quorum } = script;
+  const latencies = { min: Math.ceil(latency / 4), max: latency * 5, step: 1 };
+  const quorums = { min: 1, max: nodes, step: 1 };
+
+  /** @type {ReturnType<typeof networkSettings>} */
+  const all = [
+    { label: 'Loss', name: 'loss', min: 0, max: 60, step: 5, unit: '%', usual: script.loss ?? 0 },
+    { label: 'Latency', name: 'latency', ...latencies, unit: 'ms', usual: latency },
+  ];
+  if (quorum !== null) {
+    all.push({ label: 'Quorum', name: 'quorum', ...quorums, unit: ` of ${nodes}`, usual: quorum });
+  }
+  return all;
+}
+
+/** The sliders for the network settings. @type {(it: Player) => HTMLElement[]} */
 export function networkSliders(player) {
   if (!isScripted(player.film)) return [];
-  const { latency, quorum } = player.film.header.script,
-    { nodes } = player.film.states;
-  const all = [
-    setting(player, 'Loss', 'loss', [0, 60, 5], '%'),
-    setting(player, 'Latency', 'latency', [Math.ceil(latency / 4), latency * 5, 1], 'ms'),
-  ];
-  if (quorum !== null) all.push(setting(player, 'Quorum', 'quorum', [1, nodes, 1], ` of ${nodes}`));
-  return all;
+
+  return networkSettings(player.film).map(it =>
+    slider(player, it, () => player.play[it.name], value => ({ [it.name]: value })));
 }
 
 /**
@@ -112,18 +127,9 @@ export async function alter(player, changes, bug) {
   if (player.film.header.load && !player.isPlaying && !player.error) player.seek(Infinity);
 }
 
-/**
- * The slider of a setting that every script has.
- * @type {(player: Player, label: string, name: 'loss' | 'latency' | 'quorum', range: number[],
- * unit: string) => HTMLElement}
- */
-const setting = (player, label, name, [min, max, step], unit) =>
-  slider(
-    player,
-    { label, name, min, max, step, unit, usual: player.film.header.script[name] ?? 0 },
-    () => player.play[name],
-    value => ({ [name]: value }),
-  );
+/** How a slider shows a value, such as "20ms". @type {(value: number, unit: string) => string} */
+export const sliderWords = (value, unit) =>
+  unit === 'switch' ? ['off', 'on'][value] : `${value}${unit}`;
 
 /**
  * A slider holds for the whole run. `undefined` stands for the value of the script.
@@ -132,7 +138,7 @@ const setting = (player, label, name, [min, max, step], unit) =>
  */
 function slider(player, { label, min, max, step, unit, usual }, read, write) {
   const shown = h('span', { 'aria-hidden': 'true' });
-  const words = () => (unit === 'switch' ? ['off', 'on'][input.valueAsNumber] : input.value + unit);
+  const words = () => sliderWords(input.valueAsNumber, unit);
   const tell = () => set(shown, 'textContent', (input.ariaValueText = words()));
   const input = h('input', {
     type: 'range',

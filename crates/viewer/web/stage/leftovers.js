@@ -2,14 +2,9 @@
  * What the reader has changed that a task doesn't ask for. A task's result describes the run with
  * only its own change, so it may be false while any of these remain.
  */
+import { networkSettings, sliderWords } from './controls.js';
 import { headed } from './lesson.js';
 import { solution } from './solution.js';
-
-const NETWORK_SLIDERS = /** @type {const} */ ([
-  ['loss', 'Loss'],
-  ['latency', 'Latency'],
-  ['quorum', 'Quorum'],
-]);
 
 /**
  * How to take back each of them, such as "put Shards back to 8".
@@ -22,7 +17,7 @@ export function leftovers(player, task) {
   const wanted = goals.filter(([kind]) => kind === 'set').map(([, words]) => headed(words)[0]);
   const steps = movedSliders(player)
     .filter(({ name }) => !wanted.includes(name))
-    .map(({ label, usual }) => `put ${label} back to ${usual}`);
+    .map(({ label, usual, unit }) => `put ${label} back to ${sliderWords(usual, unit)}`);
 
   const isAboutBug = goals.some(([kind]) => kind === 'bug');
   if (bug !== piece.plant && !isAboutBug) steps.push('put the bug switch back');
@@ -34,15 +29,12 @@ export function leftovers(player, task) {
   return steps;
 }
 
-/** @type {(player: Player) => Pick<Slider, 'name' | 'label' | 'usual'>[]} */
-function movedSliders({ film: { header }, play }) {
-  const own = (header.sliders ?? []).filter(({ name }) => play.set?.[name] !== undefined);
-  const network = NETWORK_SLIDERS.filter(([name]) => play[name] !== undefined);
+/** @type {(player: Player) => Slider[]} */
+function movedSliders({ film, play }) {
+  const own = (film.header.sliders ?? []).filter(({ name }) => play.set?.[name] !== undefined);
+  const network = networkSettings(film).filter(({ name }) => play[name] !== undefined);
 
-  return [
-    ...own,
-    ...network.map(([name, label]) => ({ name, label, usual: header.script[name] ?? 0 })),
-  ];
+  return [...own, ...network];
 }
 
 /** @type {(film: Film, task: Task) => boolean} */

@@ -10,10 +10,11 @@ import { namesIn } from './scenery.js';
 /** @type {(player: Player) => HTMLElement} */
 export function heading(player) {
   const it = h('p', { className: 'title' }, visible(player.piece.title));
-  // The title would give away the answer to a prediction, and other settings can make it false.
+  // The title would give away the answer to a prediction, and the reader's changes can falsify it.
   player.listeners.push(() => {
     const isPending = player.film.lesson.predict && player.paragraph && !player.isAtEnd;
-    it.classList.toggle('later', Boolean(isPending) || player.isAltered);
+    const hasMovesUnderLoad = Boolean(player.film.header.load) && player.play.moves.length > 0;
+    it.classList.toggle('later', Boolean(isPending) || player.isAltered || hasMovesUnderLoad);
   });
   return it;
 }
