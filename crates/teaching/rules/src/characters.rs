@@ -44,10 +44,9 @@ fn comment_length(rest: &str, at: usize) -> Result<usize> {
     }
 
     if let Some(comment) = rest.strip_prefix("//") {
-        let number = comment.split_whitespace().next().unwrap_or_default();
-        let divides = number.trim_end_matches([')', '+', '1']).chars().all(|c| c.is_ascii_digit());
+        let divisor = comment.trim_start_matches([' ', '\t', '(']);
 
-        if divides && number.starts_with(|c: char| c.is_ascii_digit()) {
+        if divisor.starts_with(|c: char| c.is_ascii_digit()) {
             let message = "`//` starts a comment; `/` already rounds integers toward zero";
             return Err(Error::unsupported(opening, message));
         }

@@ -40,6 +40,10 @@ struct Checker<'a> {
     /// The variables in scope, innermost last.
     variables: Vec<Variable>,
     slots: usize,
+    /// What to say if a variable that hides an input is never used, by its slot.
+    unused_shadows: BTreeMap<usize, Error>,
+    /// The place of every `&x` so far.
+    written_borrows: Vec<Place>,
     /// What can be checked only when all types are known.
     deferred: Vec<(Place, Ty, Deferred)>,
     /// How often the current expression may run in one evaluation.
@@ -86,12 +90,28 @@ pub(crate) fn program(syntax: &Expr, scope: &Scope) -> Result<Program> {
         nodes: Vec::new(),
         variables: Vec::new(),
         slots: 0,
+        unused_shadows: BTreeMap::new(),
+        written_borrows: Vec::new(),
         deferred: Vec::new(),
         repeats: 1,
         borrows: false,
     };
 
-    let root = checker.exactly(syntax, &Ty::from(&scope.gives))?;
+    // In a condition, an `=` after something that is on offer more likely stands for `==`.
+    let gives = Ty::from(&scope.gives);
+    if let Expr::Assign(assign) = syntax
+        && matches!(*assign.left, Expr::Path(_) | Expr::Field(_))
+        && (gives != Ty::Bool || checker.value(&assign.left).is_err())
+    {
+        let left_side = place(&assign.left).start..place(&assign.eq_token).end;
+        return Err(Error::invalid(left_side, slips::USE_RIGHT_SIDE));
+    }
+
+    let root = checker.exactly(syntax, &gives)?;
+    if let Some((_, error)) = checker.unused_shadows.pop_first() {
+        return Err(error);
+    }
+
     checker.forbid_borrow(&root)?;
     checker.finish(root)
 }
@@ -217,6 +237,10 @@ fn unsupported(expr: &Expr, whole: Place) -> Error {
     let message = match expr {
         Expr::Assign(assign) => {
             return Error::unsupported(place(&assign.eq_token), slips::USE_EQUALS);
+        }
+        Expr::Infer(_) => {
+            let message = "`_` only works in a pattern; to test for any `Some`, use `.is_some()`";
+            return Error::invalid(whole, message);
         }
         Expr::Try(_) => "a rule cannot use `?`; try `.is_some_and(|x| …)` or `.map_or(…)`",
         Expr::Closure(_) => "a closure can only be the argument of a method",

@@ -1,7 +1,8 @@
 //! Checks and evaluates the line of Rust that a reader types into the guide.
 //!
 //! The line is one expression, which fills the right side of a `let` or an assignment in a real
-//! function. For edition 2024, in a debug build on a 64-bit machine, this crate promises that:
+//! function. It may end in a `//` comment, so a newline must follow it before the `;`. Given that,
+//! for edition 2024, in a debug build on a 64-bit machine, this crate promises that:
 //!
 //! - rustc compiles whatever [`Rule::compile`] accepts, and the compiled code gives the same value
 //!   as [`Rule::evaluate`], or panics alike;

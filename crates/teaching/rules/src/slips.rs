@@ -3,9 +3,12 @@
 use proc_macro2::{Delimiter, Spacing, TokenStream, TokenTree};
 
 use crate::error::{Error, Place, Result};
+use crate::infer::Ty;
 
 pub(crate) const USE_CLOSURE: &str = "write a closure as `|x| …`";
 pub(crate) const USE_EQUALS: &str = "`=` assigns; use `==` to compare";
+pub(crate) const USE_NONE: &str = "write `None`";
+pub(crate) const USE_RIGHT_SIDE: &str = "type only the part after `=`";
 const USE_IF: &str = "write a choice as `if condition { a } else { b }`";
 
 /// A word, a literal, a bracket, or a run of punctuation such as `===`.
@@ -25,7 +28,7 @@ pub(crate) fn check_whole_line(stream: &TokenStream) -> Result<()> {
         let message = if has_more {
             "put several statements in braces, as in `{ let x = …; x }`"
         } else {
-            "type only the part after `=`"
+            USE_RIGHT_SIDE
         };
         return Err(Error::invalid(place(0).start..place(find("=").unwrap_or(0)).end, message));
     }
@@ -83,10 +86,14 @@ pub(crate) fn explain(error: &syn::Error, stream: &TokenStream, end: Place) -> E
 
     let place = Some(error.span().byte_range()).filter(|place| !place.is_empty()).unwrap_or(end);
     let message = error.to_string();
+    let is_at_comma = tokens.iter().any(|token| token.text == "," && token.place == place);
+
     let message = if message.contains("cannot be chained") {
         "comparisons cannot be chained; write `a < b && b < c`"
     } else if message.starts_with("unexpected end of input") {
         "something is missing here: the expression is not complete"
+    } else if message.starts_with("unexpected token") && is_at_comma {
+        "put the parts of a tuple in parentheses, as in `(a, b)`"
     } else if message.starts_with("unexpected token") {
         "unexpected token; is an operator missing before it?"
     } else if message.starts_with("expected one of") {
@@ -101,7 +108,7 @@ pub(crate) fn explain(error: &syn::Error, stream: &TokenStream, end: Place) -> E
 /// What to write instead of a name that only other languages have.
 pub(crate) fn for_name(name: &str) -> Option<&'static str> {
     Some(match name {
-        "null" | "nil" | "undefined" | "NULL" | "none" => "write `None`",
+        "null" | "nil" | "undefined" | "NULL" | "none" => USE_NONE,
         "True" => "write `true`",
         "False" => "write `false`",
         "some" => "write `Some(…)`",
@@ -110,6 +117,9 @@ pub(crate) fn for_name(name: &str) -> Option<&'static str> {
         "min" => "call it as a method, as in `a.min(b)`",
         "len" => "write `list.len()`",
         "abs" => "write `a.abs_diff(b)`",
+        "floor" | "trunc" => "leave it out, because `/` already rounds down",
+        "ceil" => "write `a.div_ceil(b)` to divide and round up",
+        "pow" => "write a power as `2u64.pow(n)`",
         "sum" | "all" | "any" => "call it on an iterator, as in `list.iter().all(|x| …)`",
         "not" => "use `!`",
         "Infinity" => "write `u64::MAX`",
@@ -117,15 +127,19 @@ pub(crate) fn for_name(name: &str) -> Option<&'static str> {
     })
 }
 
-/// What to write instead of a method or field that only other languages have.
-pub(crate) fn for_member(name: &str) -> Option<&'static str> {
+/// What to write instead of a method or field of `ty` that only other languages have.
+pub(crate) fn for_member(name: &str, ty: &Ty) -> Option<&'static str> {
     Some(match name {
-        "length" | "size" => ".len()",
-        "includes" | "has" => ".contains(&…)",
-        "every" => ".iter().all(|x| …)",
-        "some" => ".iter().any(|x| …)",
-        "indexOf" | "findIndex" => ".iter().position(|x| …)",
-        "equals" => " == …",
+        "floor" | "trunc" | "ceil" if ty.is_int() => for_name(name)?,
+        "length" | "size" | "len" if ty.is_int() => {
+            "leave it out, because this is already a number"
+        }
+        "length" | "size" if matches!(ty, Ty::Slice(_) | Ty::Array(..)) => "write `.len()`",
+        "includes" | "has" => "write `.contains(&…)`",
+        "every" => "write `.iter().all(|x| …)`",
+        "some" => "write `.iter().any(|x| …)`",
+        "indexOf" | "findIndex" => "write `.iter().position(|x| …)`",
+        "equals" => "use `==` to compare",
         _ => return None,
     })
 }

@@ -3,7 +3,7 @@
 use syn::{Expr, ExprCall, ExprLit, ExprMethodCall, GenericArgument, Lit, Pat, ReturnType};
 
 use super::names::path_text;
-use super::{Checker, Deferred, place, without_parentheses};
+use super::{Checker, Deferred, mismatch, place, without_parentheses};
 use crate::arithmetic::Unary;
 use crate::error::{Error, Place, Result};
 use crate::infer::{Chain, Ty};
@@ -73,6 +73,13 @@ impl Checker<'_> {
         let name = call.method.to_string();
         let arguments: Vec<&Expr> = call.args.iter().collect();
 
+        if path_text(&call.receiver) == "Math"
+            && let Some(advice) = slips::for_name(&name)
+        {
+            let message = format!("Rust has no `Math.{name}`; {advice}");
+            return Err(Error::invalid(whole.start..place(&call.method).end, message));
+        }
+
         let written_type = match call
             .turbofish
             .as_ref()
@@ -98,6 +105,18 @@ impl Checker<'_> {
         let ty = self.ty(&receiver);
         let mut method = self.find_method(&receiver, &name, place(&call.method))?;
         self.borrows |= matches!(ty, Ty::Array(..));
+
+        match (name.as_str(), ty.base(), &arguments[..]) {
+            ("max" | "min", Ty::Slice(_) | Ty::Array(..), []) => {
+                let message = format!("to compare the items, write `.iter().{name}()`");
+                return Err(Error::invalid(whole, message));
+            }
+            ("map_or" | "fold", _, [Expr::Closure(_), second]) if self.value(second).is_ok() => {
+                let message = "swap the arguments: the default comes first, and then the closure";
+                return Err(Error::invalid(place(&call.args), message));
+            }
+            _ => {}
+        }
 
         if let ("sum", Ty::Iter(item, _)) = (name.as_str(), &ty) {
             method.gives = written_type.unwrap_or(method.gives);
@@ -127,7 +146,7 @@ impl Checker<'_> {
     ) -> Result<Node> {
         let ty = self.ty(&receiver);
         if arguments.len() != method.parameters.len() {
-            return Err(wrong_count(&ty, method.parameters.len(), whole));
+            return Err(wrong_count(method.parameters.len(), whole));
         }
 
         let repeats = if let Ty::Iter(_, chain) = ty { chain.length } else { 1 };
@@ -142,6 +161,10 @@ impl Checker<'_> {
 
         for (parameter, argument) in parameters.iter().zip(arguments) {
             match (parameter, argument) {
+                (Parameter::Value(held @ Ty::Ref(_)), _) if ty == held.option() => {
+                    let default = self.coerced(argument, held).map_err(mismatch::prefer_copied)?;
+                    call.arguments.push(default);
+                }
                 (Parameter::Value(ty), _) => call.arguments.push(self.coerced(argument, ty)?),
                 (Parameter::Exactly(ty), _) => {
                     let argument = self.value(argument)?;
@@ -186,7 +209,7 @@ impl Checker<'_> {
             _ => return Err(Error::unsupported(place(expr), slips::USE_CLOSURE)),
         };
         if syntax.inputs.len() != takes.len() {
-            let form = ["|| …", "|x| …", "|so_far, x| …"].get(takes.len()).unwrap_or(&"");
+            let form = ["|| …", "|x| …", "|a, b| …"].get(takes.len()).unwrap_or(&"");
             let advice =
                 if syntax.inputs.len() == 2 { ", or `|(a, b)| …` for a pair" } else { "" };
             return Err(Error::invalid(
@@ -211,8 +234,11 @@ impl Checker<'_> {
             }
             parameters.push(self.irrefutable(pattern, ty, outer_variables)?);
 
+            // The fields of a `&&(A, B)` live as long as the inner reference does.
+            let outlives_call = matches!(pattern, Pat::Reference(_))
+                || matches!(pattern, Pat::Tuple(_)) && ty.references() > 1;
             for variable in self.variables.iter_mut().skip(outer_variables) {
-                variable.is_lent = is_key && !matches!(pattern, Pat::Reference(_));
+                variable.is_lent = is_key && !outlives_call;
             }
         }
 
@@ -245,14 +271,8 @@ fn takes_reference(name: &str) -> bool {
     ["cmp", "eq", "ne", "lt", "le", "gt", "ge", "clone"].contains(&name)
 }
 
-fn wrong_count(receiver: &Ty, expected: usize, place: Place) -> Error {
+fn wrong_count(expected: usize, place: Place) -> Error {
     let plural = if expected == 1 { "" } else { "s" };
-    let advice = match receiver.base() {
-        Ty::Slice(_) | Ty::Array(..) if expected == 1 => {
-            "; for the largest item, write `.iter().max()`"
-        }
-        _ => "",
-    };
 
-    Error::invalid(place, format!("this method takes {expected} argument{plural}{advice}"))
+    Error::invalid(place, format!("this method takes {expected} argument{plural}"))
 }

@@ -3,11 +3,13 @@
 use syn::parse::ParseStream;
 use syn::{BinOp, Block, Expr, ExprIf, ExprMatch, Local, Macro, Pat, Stmt, Token};
 
+use super::names::path_text;
 use super::{Checker, Deferred, place};
 use crate::error::{Error, Place, Result};
 use crate::infer::Ty;
 use crate::slips;
 use crate::tree::{Arm, Kind, Node, Pattern};
+use crate::types::Type;
 use crate::value::Value;
 
 impl Checker<'_> {
@@ -89,10 +91,28 @@ impl Checker<'_> {
             let error = if may_be_unit { Error::unsupported } else { Error::invalid };
             return Err(error(whole, "this `if` needs an `else`, to have a value either way"));
         };
-        let otherwise = self.exactly(otherwise, &ty)?;
+        let otherwise = self.branch(otherwise, &ty, Some(&then))?;
 
         let node = self.node(whole, Kind::If { condition, then, otherwise }, &ty)?;
         self.forbid_borrow(&node).map(|()| node)
+    }
+
+    /// Checks a branch or an arm, which must have the type `ty` of the `first` one.
+    fn branch(&mut self, expr: &Expr, ty: &Ty, first: Option<&Node>) -> Result<Node> {
+        let node = self.value(expr)?;
+        let found = self.ty(&node);
+
+        // If only the first is an `Option`, and the rule gives none, then that is the mistake.
+        if let Some(first) = first
+            && matches!(self.ty(first), Ty::Option(_))
+            && !matches!(found.base(), Ty::Option(_))
+            && !matches!(self.scope.gives, Type::Option(_))
+        {
+            let value = if let Kind::Block(_, value) = &*first.kind { value } else { first };
+            self.unify(&found, ty, &value.place)?;
+        }
+
+        self.unify(ty, &found, &node.place).map(|()| node)
     }
 
     /// Checks a condition, which may be a chain of `let`s and tests that are joined by `&&`.
@@ -100,7 +120,7 @@ impl Checker<'_> {
         let kind = match expr {
             Expr::Let(test) => {
                 let value = self.value(&test.expr)?;
-                Kind::Let(self.pattern(&test.pat, &self.ty(&value), self.variables.len())?, value)
+                Kind::Let(self.refutable(&test.pat, &self.ty(&value))?, value)
             }
             Expr::Binary(both)
                 if matches!(both.op, BinOp::And(_)) && self.input(expr).is_none() =>
@@ -117,7 +137,7 @@ impl Checker<'_> {
         let value = self.value(&syntax.expr)?;
         let (matched, gives) = (self.ty(&value), self.inference.fresh(Ty::Unknown));
 
-        let mut arms = Vec::new();
+        let mut arms: Vec<Arm> = Vec::new();
         for arm in &syntax.arms {
             let outer_variables = self.variables.len();
             let (pattern, guard) = match &arm.pat {
@@ -127,7 +147,8 @@ impl Checker<'_> {
                 pattern => self.guarded(pattern, None, &matched)?,
             };
 
-            arms.push(Arm { pattern, guard, body: self.exactly(&arm.body, &gives)? });
+            let body = self.branch(&arm.body, &gives, arms.first().map(|first| &first.body))?;
+            arms.push(Arm { pattern, guard, body });
             self.variables.truncate(outer_variables);
         }
 
@@ -146,7 +167,7 @@ impl Checker<'_> {
         guard: Option<&Expr>,
         ty: &Ty,
     ) -> Result<(Pattern, Option<Node>)> {
-        let pattern = self.pattern(syntax, ty, self.variables.len())?;
+        let pattern = self.refutable(syntax, ty)?;
 
         // Rust would try the guard once for each alternative that matches.
         if guard.is_some() && binds_in_alternative(&pattern, false) {
@@ -169,6 +190,12 @@ impl Checker<'_> {
         let (value, pattern, guard) = call
             .parse_body_with(matches_arguments)
             .map_err(|error| slips::explain(&error, &call.tokens, whole.clone()))?;
+
+        // A macro's `$pattern:pat` cannot start with this token.
+        if path_text(&pattern).starts_with("..=") {
+            let message = "in `matches!`, give this range a start, as in `0..=1`";
+            return Err(Error::unsupported(place(&pattern), message));
+        }
 
         let outer_variables = self.variables.len();
         let value = self.value(&value)?;

@@ -7,8 +7,9 @@ use crate::exhaustive::{self, GaveUp};
 use crate::infer::{MAX_SIZE, Ty};
 use crate::tree::{Node, Program};
 
-/// Roughly the most scalars that one evaluation may handle.
-const MAX_COST: usize = 20_000;
+/// Roughly the most scalars that one evaluation may handle. It just allows two nested passes over
+/// the indexes of a slice of pairs.
+const MAX_COST: usize = 4_500;
 
 impl Checker<'_> {
     pub(super) fn finish(mut self, root: Node) -> Result<Program> {

@@ -4,6 +4,8 @@ use super::Checker;
 use crate::error::{Error, Place, Result};
 use crate::infer::{Mismatch, Ty};
 
+const BORROW: &str = "borrow it with `&`";
+
 impl Checker<'_> {
     pub(super) fn unify(&mut self, expected: &Ty, found: &Ty, place: &Place) -> Result<()> {
         let (expected, found) = (self.inference.resolve(expected), self.inference.resolve(found));
@@ -15,7 +17,8 @@ impl Checker<'_> {
             Err(Mismatch::Doubtful) => Error::unsupported,
         };
 
-        let hint = hint(&expected, &found).map(|hint| format!("; {hint}")).unwrap_or_default();
+        let hint = hint(&expected, &found, self.written_borrows.contains(place));
+        let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
         Err(error(place.clone(), format!("expected `{expected}`, found `{found}`{hint}")))
     }
 }
@@ -31,7 +34,12 @@ pub(super) fn unknown_type(place: Place) -> Error {
     Error::unsupported(place, message)
 }
 
-fn hint(expected: &Ty, found: &Ty) -> Option<String> {
+/// Rewords an error in the default for an `Option<&T>`, where a `&` would only move the mismatch.
+pub(super) fn prefer_copied(error: Error) -> Error {
+    Error { message: error.message.replace(BORROW, "add `.copied()` before this method"), ..error }
+}
+
+fn hint(expected: &Ty, found: &Ty, has_ampersand: bool) -> Option<String> {
     let is_alike = |a: &Ty, b: &Ty| a == b || a.is_int() && b.is_int();
 
     Some(match (expected, found) {
@@ -48,8 +56,10 @@ fn hint(expected: &Ty, found: &Ty) -> Option<String> {
         }
         (Ty::Bool, Ty::Option(_)) => "test it with `.is_some()`".to_owned(),
         _ if !is_alike(expected.base(), found.base()) => return None,
-        _ if found.references() > expected.references() => "dereference it with `*`".to_owned(),
-        _ if found.references() < expected.references() => "borrow it with `&`".to_owned(),
+        _ if found.references() > expected.references() => {
+            if has_ampersand { "remove the `&`" } else { "dereference it with `*`" }.to_owned()
+        }
+        _ if found.references() < expected.references() => BORROW.to_owned(),
         _ => return None,
     })
 }

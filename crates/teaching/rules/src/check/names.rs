@@ -40,6 +40,7 @@ impl Checker<'_> {
 
         if let Some(Variable { ty, slot, is_lent, .. }) = self.variable(&name).cloned() {
             self.borrows |= is_lent;
+            self.unused_shadows.remove(&slot);
             return self.node(place, Kind::Variable(slot), &ty);
         }
 
@@ -159,7 +160,13 @@ impl Checker<'_> {
         let member = format!(".{}", words(text).next().unwrap_or(text));
         let has_member = |input: &&str| input.trim_end_matches("()").ends_with(&member);
 
-        inputs().find(has_member).or_else(|| closest(text, variables.chain(inputs())))
+        // Or only the start is right, as in `self.list` for `self.list.len()`.
+        let start = text.split('(').next().unwrap_or(text);
+        let has_start =
+            |input: &&str| input.strip_prefix(start).is_some_and(|it| it.starts_with(['.', '(']));
+
+        let partial = inputs().find(has_member).or_else(|| inputs().find(has_start));
+        partial.or_else(|| closest(text, variables.chain(inputs())))
     }
 }
 

@@ -69,7 +69,15 @@ impl Checker<'_> {
 
     pub(super) fn binary(&mut self, binary: &ExprBinary, whole: Place) -> Result<Node> {
         if let BinOp::And(_) | BinOp::Or(_) = binary.op {
-            let left = self.exactly(&binary.left, &Ty::Bool)?;
+            let left = self.value(&binary.left)?;
+            if let (BinOp::Or(_), Ty::Option(_)) = (binary.op, self.ty(&left))
+                && self.value(&binary.right).is_ok_and(|right| self.ty(&right) != Ty::Bool)
+            {
+                let message = "`||` only joins conditions; for a default, use `.unwrap_or(…)`";
+                return Err(Error::invalid(place(&binary.op), message));
+            }
+
+            self.unify(&Ty::Bool, &self.ty(&left), &left.place)?;
             let right = self.exactly(&binary.right, &Ty::Bool)?;
             let join = if let BinOp::And(_) = binary.op { Kind::And } else { Kind::Or };
 

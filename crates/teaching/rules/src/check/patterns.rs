@@ -6,6 +6,7 @@ use super::names::path_text;
 use super::{Checker, Deferred, Variable, place};
 use crate::error::{Error, Place, Result};
 use crate::infer::Ty;
+use crate::slips;
 use crate::tree::{Kind, Pattern};
 use crate::value::Value;
 
@@ -14,6 +15,8 @@ use crate::value::Value;
 struct Binding<'a> {
     /// Whether an enclosing pattern has looked through a reference, so that variables borrow.
     by_reference: bool,
+    /// Whether the whole pattern is a test, in which a name may be meant as a value to compare.
+    is_test: bool,
     /// Where the variables of the whole pattern start.
     first_variable: usize,
     /// The variables of an earlier alternative, whose slots this one must reuse.
@@ -21,24 +24,24 @@ struct Binding<'a> {
 }
 
 impl Checker<'_> {
-    /// Checks a pattern and declares its variables, which must differ from those that were declared
-    /// from `first_variable` on.
-    pub(super) fn pattern(
-        &mut self,
-        syntax: &Pat,
-        ty: &Ty,
-        first_variable: usize,
-    ) -> Result<Pattern> {
-        self.part(syntax, ty, Binding { by_reference: false, first_variable, earlier: &[] })
+    /// Checks a pattern that tests a value, and declares its variables.
+    pub(super) fn refutable(&mut self, syntax: &Pat, ty: &Ty) -> Result<Pattern> {
+        let first_variable = self.variables.len();
+        let binding = Binding { by_reference: false, is_test: true, first_variable, earlier: &[] };
+
+        self.part(syntax, ty, binding)
     }
 
+    /// Checks a pattern that must always match, and declares its variables. They must differ from
+    /// those that were declared from `first_variable` on.
     pub(super) fn irrefutable(
         &mut self,
         syntax: &Pat,
         ty: &Ty,
         first_variable: usize,
     ) -> Result<Pattern> {
-        let pattern = self.pattern(syntax, ty, first_variable)?;
+        let binding = Binding { by_reference: false, is_test: false, first_variable, earlier: &[] };
+        let pattern = self.part(syntax, ty, binding)?;
 
         let check = Deferred::IsCovered(vec![pattern.clone()], "use `if let` or `match`");
         self.deferred.push((place(syntax), ty.clone(), check));
@@ -90,8 +93,13 @@ impl Checker<'_> {
             self.constant(&name, &place)?;
             return Err(Error::unsupported(place, format!("a variable cannot be called `{name}`")));
         }
-        if syntax.by_ref.is_some() || syntax.mutability.is_some() && binding.by_reference {
+        if syntax.by_ref.is_some() || syntax.mutability.is_some() {
             return Err(Error::unsupported(place, format!("write just `{name}`")));
+        }
+        if binding.is_test && slips::for_name(&name) == Some(slips::USE_NONE) {
+            let message =
+                format!("this makes a new `{name}`, which matches anything; write `None`");
+            return Err(Error::unsupported(place, message));
         }
         if self.variables.iter().skip(binding.first_variable).any(|it| it.name == name) {
             return Err(Error::invalid(place, format!("`{name}` is bound twice in this pattern")));
@@ -105,6 +113,14 @@ impl Checker<'_> {
             self.slots += 1;
             self.slots - 1
         };
+
+        if binding.is_test && self.inputs.contains_key(&name) {
+            let message = format!(
+                "this makes a new `{name}`, which matches anything; \
+                 to compare, write a `match` arm like `Some(x) if x == {name}`"
+            );
+            self.unused_shadows.insert(slot, Error::unsupported(place, message));
+        }
         self.variables.push(Variable { name, ty: held, slot, is_lent: false });
 
         let inner = syntax.subpat.as_ref().map(|(_, inner)| self.part(inner, ty, binding));
@@ -125,10 +141,11 @@ impl Checker<'_> {
             let is_in_first = |it: &Variable| first.iter().any(|other| other.name == it.name);
 
             if bound.len() != first.len() || !bound.iter().all(is_in_first) {
-                return Err(Error::invalid(
-                    place(case),
-                    "every alternative must bind the same names",
-                ));
+                let mut variables = first.iter().chain(&bound);
+                let shadow = variables.find_map(|it| self.unused_shadows.remove(&it.slot));
+                let message = "every alternative must bind the same names; give each a `match` arm";
+
+                return Err(shadow.unwrap_or_else(|| Error::invalid(place(case), message)));
             }
         }
 

@@ -24,7 +24,7 @@ impl Checker<'_> {
         let is_for_iterators =
             ["all", "any", "count", "enumerate", "filter", "map", "sum", "zip"].contains(&name);
 
-        match (ty.base(), slips::for_member(name)) {
+        match (ty.base(), slips::for_member(name, ty.base())) {
             (Ty::Opaque(opaque), _) => {
                 return Error::unsupported(place, format!("a rule can only compare a `{opaque}`"));
             }
@@ -36,8 +36,12 @@ impl Checker<'_> {
                 return error(receiver.place.clone(), message);
             }
             // The real file may bring a trait with this method into scope.
-            (_, Some(instead)) if !self.exists(name) => {
-                return missing(&format!("write `{instead}`"));
+            (_, Some(advice)) if !self.exists(name) => return missing(advice),
+            (_, Some(advice)) => {
+                return Error::unsupported(
+                    place,
+                    format!("a rule cannot call `{name}` on `{ty}`; {advice}"),
+                );
             }
             (Ty::Int(_), _) if name == "abs" => return missing("write `a.abs_diff(b)`"),
             (Ty::Option(_), _) if is_numeric => {
@@ -47,6 +51,7 @@ impl Checker<'_> {
                 return missing("it is not an `Option`");
             }
             (Ty::Slice(_), _) if is_for_iterators => return missing("call `.iter()` first"),
+            (Ty::Iter(..), _) if name == "iter" => return missing("leave out `.iter()`"),
             (Ty::Iter(..), _) if name == "zip" => {
                 return Error::unsupported(place, "call `zip` before `map` or `filter`");
             }

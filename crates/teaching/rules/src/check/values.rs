@@ -108,6 +108,7 @@ impl Checker<'_> {
             (Expr::Lit(_), _) | (Expr::Path(_), Kind::Input(_))
         );
         self.borrows |= !is_long_lived;
+        self.written_borrows.push(place.clone());
 
         let ty = self.ty(&target).reference();
         self.node(place, Kind::Indirect(target), &ty)
@@ -145,11 +146,15 @@ impl Checker<'_> {
                     None => format!("`{ty}` has no field `{position}`; fields count from 0"),
                 }
             }
+            (Ty::Option(_), Member::Unnamed(index)) => format!(
+                "`{ty}` has no field `{0}`; it may be `None`, so write `.map_or(default, |x| x.{0})`",
+                index.index
+            ),
             (_, Member::Unnamed(index)) => format!("`{ty}` has no field `{}`", index.index),
             (base, Member::Named(name)) => {
                 let name = name.to_string();
-                let advice = match (slips::for_member(&name), base) {
-                    (Some(instead), _) => format!("; write `{instead}`"),
+                let advice = match (slips::for_member(&name, base), base) {
+                    (Some(advice), _) => format!("; {advice}"),
                     _ if library::find(&ty, &name, &ty).is_some() => {
                         format!("; call it as `.{name}()`")
                     }

@@ -1,5 +1,6 @@
 //! The methods of slices, arrays and iterators.
 
+use std::cmp::Ordering;
 use std::rc::Rc;
 
 use super::{Behavior, Call, Items, Method, Outcome, Parameter, closure, function, value};
@@ -82,6 +83,7 @@ pub(super) fn consumer(name: &str, item: &Ty, free: &Ty) -> Option<Method> {
     let found = &item.option();
     let test = vec![closure([item], &Ty::Bool)];
     let key = vec![Parameter::Key(item.clone(), free.clone())];
+    let compare = vec![closure([&item.reference(); 2], &Ty::Ordering)];
     let consumer = |parameters, gives: &Ty, run| Method {
         parameters,
         gives: gives.clone(),
@@ -106,6 +108,8 @@ pub(super) fn consumer(name: &str, item: &Ty, free: &Ty) -> Option<Method> {
         "min" => consumer(vec![], found, |call| {
             Ok(Value::option(collect(call.items)?.into_iter().min()))
         }),
+        "max_by" => consumer(compare, found, |call| best_by(call, Ordering::is_gt)),
+        "min_by" => consumer(compare, found, |call| best_by(call, Ordering::is_le)),
         "max_by_key" => consumer(key, found, |call| {
             let best = with_keys(call)?.into_iter().max_by(|(a, _), (b, _)| a.cmp(b));
             Ok(Value::option(best.map(|(_, item)| item)))
@@ -161,6 +165,20 @@ fn position(call: Call<'_>, wanted: bool) -> Result<Option<usize>, Panic> {
 
 fn collect(items: Items<'_>) -> Result<Vec<Value>, Panic> {
     items.collect()
+}
+
+/// Compares the best item so far with each later one, and keeps it if `stays` accepts their order.
+fn best_by(mut call: Call<'_>, stays: fn(Ordering) -> bool) -> Outcome {
+    let Some(first) = call.items.next() else { return Ok(Value::option(None)) };
+
+    let best = call.items.try_fold(first?, |best, item| {
+        let pair = [best, item?];
+        let order = (call.closure)(&pair)?.to_opaque();
+
+        let [best, item] = pair;
+        Ok(if order.is_some_and(stays) { best } else { item })
+    });
+    best.map(|best| Value::option(Some(best)))
 }
 
 fn with_keys(call: Call<'_>) -> Result<Vec<(Value, Value)>, Panic> {

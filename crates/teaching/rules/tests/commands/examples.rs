@@ -25,6 +25,10 @@ const ACCEPTED: &[(&str, &str, &str)] = &[
     ("mine.iter().filter(|x| theirs.contains(x)).sum()", "u64", "9"),
     ("{ let top = mine.iter().max().unwrap_or(&0); top + 1 }", "u64", "5"),
     ("mine.iter().enumerate().max_by_key(|(_, n)| *n).map(|(i, _)| i)", "Option<usize>", "Some(2)"),
+    ("[last, (3, 1)].iter().max_by_key(|(n, _)| n).map_or(0, |(_, p)| *p)", "u64", "1"),
+    ("[last, (3, 1)].iter().max_by(|a, b| a.0.cmp(&b.0)).map_or(0, |it| it.1)", "u64", "1"),
+    ("mine.first().map(|n| n).copied().unwrap_or(term)", "u64", "1"),
+    ("match seen { Some(term) => term + 1, None => term }", "u64", "4"),
     ("mine.iter().fold(0, |sum, n| sum + n)", "u64", "9"),
     ("{ let term = term * 2; let (a, _) = last; (term, a) }", "(u64, u64)", "(6, 2)"),
     ("last.cmp(&(2, 4)).then(from.cmp(&from)) == Ordering::Greater", "bool", "true"),
@@ -44,7 +48,9 @@ const ACCEPTED: &[(&str, &str, &str)] = &[
 const INVALID: &[(&str, &str, &str)] = &[
     (" ", " ", "type an expression"),
     ("let ok = ready", "let ok =", "type only the part after `=`"),
+    ("has_enough = index > 2", "has_enough =", "type only the part after `=`"),
     ("term = 3", "=", "use `==` to compare"),
+    ("last.0 = 3", "=", "use `==` to compare"),
     ("seen.is_some_and(|n| n = term)", "=", "use `==` to compare"),
     ("term === 3", "===", "use `==`"),
     ("term !== 3", "!==", "use `!=`"),
@@ -67,6 +73,28 @@ const INVALID: &[(&str, &str, &str)] = &[
     ("last[0] > 1", "last[0]", "`.0`, `.1`"),
     ("last.2 > 1", "2", "fields count from 0"),
     ("max(term, 1) > 1", "max", "`a.max(b)`"),
+    ("Math.floor(index / 2) + 1 > 2", "Math.floor", "`/` already rounds down"),
+    ("Math.ceil(index / 2) > 2", "Math.ceil", "`a.div_ceil(b)`"),
+    ("Math.abs(term - 1) > 2", "Math.abs", "`a.abs_diff(b)`"),
+    ("Math.min(term, 1) > 2", "Math.min", "`a.min(b)`"),
+    ("floor(index / 2) > 2", "floor", "`/` already rounds down"),
+    ("(index / 2).floor() > 2", "floor", "`/` already rounds down"),
+    ("index.length > 2", "length", "already a number"),
+    ("mine.min() > 2", "mine.min()", "`.iter().min()`"),
+    ("mine.contains()", "mine.contains()", "takes 1 argument"),
+    ("term.max(&last.0) > 2", "&last.0", "remove the `&`"),
+    ("mine.first().map(|n| n).unwrap_or(term) > 2", "term", "add `.copied()`"),
+    ("mine.contains(term)", "term", "borrow it with `&`"),
+    ("(if seen.is_some() { seen } else { term + 1 }) > 2", "seen", "it may be `None`"),
+    ("(match seen { Some(_) => seen, None => 1 }) > term", "seen", "it may be `None`"),
+    ("(seen || term + 1) > 2", "||", "`.unwrap_or(…)`"),
+    ("seen || ready", "seen", "`.is_some()`"),
+    ("self.voted_for == Some(_)", "_", "`.is_some()`"),
+    ("seen.is_none(), seen.unwrap_or(term)", ",", "in parentheses"),
+    ("seen.map_or(|n| n > 1, true)", "|n| n > 1, true", "the default comes first"),
+    ("[last].iter().max().1 > 2", "1", "it may be `None`"),
+    ("(0..mine.len()).iter().any(|i| i > 1)", "iter", "leave out `.iter()`"),
+    ("matches!(seen, None | Some(n))", "Some(n)", "give each a `match` arm"),
     ("2 ** tries > 1", "**", "pow"),
     ("2.pow(tries) > 1", "2", "`2u64`"),
     ("1 < term < 5", "<", "cannot be chained"),
@@ -109,6 +137,17 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ("term.isqrt() > 1", "isqrt", "cannot call `isqrt` on `u64`"),
     ("term * 1.5 > 1", "1.5", "only use integers"),
     ("index > mine.len() // 2 + 1", "//", "starts a comment"),
+    ("index > mine.len() //2*1", "//", "starts a comment"),
+    ("index > mine.len() // 2.0", "//", "starts a comment"),
+    ("index > mine.len() // (2)", "//", "starts a comment"),
+    ("term_at(index) > 1", "term_at(index)", "did you mean `term_at(cx, index)`?"),
+    ("match self.voted_for { None => true, Some(from) => true, _ => false }", "from", "new `from`"),
+    ("index == 0 || matches!(seen, Some(term))", "term", "`Some(x) if x == term`"),
+    ("matches!(self.voted_for, None | Some(from))", "from", "`Some(x) if x == from`"),
+    ("if let Some(term) = seen { true } else { term > 1 }", "term", "new `term`"),
+    ("match seen { null => true, _ => false }", "null", "write `None`"),
+    ("matches!(seen, none)", "none", "write `None`"),
+    ("!matches!(index, ..=1)", "..=1", "give this range a start"),
     ("mine.iter().sum() > 1", "mine.iter().sum()", "`.sum::<u64>()`"),
     ("(0..term).any(|n| n > 1)", "0..term", "`(0..list.len())`"),
     ("seen.map(|n| &n).is_some()", "&n", "may outlive"),
@@ -163,6 +202,17 @@ fn a_panic_points_at_its_expression() {
     for wrong_inputs in [&[][..], &[Value::Int(i128::MAX)], &[Value::Bool(true)]] {
         assert!(rule.evaluate(wrong_inputs).unwrap_err().message.contains("types"));
     }
+}
+
+#[test]
+fn the_start_of_an_input_suggests_all_of_it() {
+    let input =
+        splitbrain_rules::Input { text: "self.answers.len()".into(), ty: "usize".parse().unwrap() };
+    let scope =
+        splitbrain_rules::Scope { inputs: vec![input], gives: Type::Bool, other_words: Vec::new() };
+    let error = splitbrain_rules::Rule::compile("self.answers.length > 1", &scope).unwrap_err();
+
+    assert!(error.message.contains("did you mean `self.answers.len()`?"), "{error}");
 }
 
 #[test]

@@ -204,7 +204,12 @@ impl Generator {
             if self.one_in(3) { "None".to_owned() } else { format!("Some({})", self.pattern(held)) }
         } else if INTS.contains(&ty) && self.rng.bool() {
             let (start, end) = (self.word("0 0 1 3"), self.literal(ty));
-            self.pick(&[format!("{start}.."), format!("..{end}"), format!("{start}..={end}")])
+            self.pick(&[
+                format!("{start}.."),
+                format!("..{end}"),
+                format!("..={end}"),
+                format!("{start}..={end}"),
+            ])
         } else {
             self.literal(ty)
         }

@@ -82,8 +82,12 @@ fn any_depth_fits_into_a_small_stack() {
 
 #[test]
 fn costly_rules_are_too_large() {
-    let nested = format!("{}ready{}", "mine.iter().all(|_| ".repeat(5), ")".repeat(5));
-    check_too_large(&nested, "too long to run");
+    let two_passes = "mine.iter().enumerate().all(|(i, a)| \
+        theirs.iter().enumerate().all(|(j, b)| i != j || a <= b))";
+    assert!(compile(two_passes, "bool").is_ok());
+
+    let passes = "a.iter().all(|_| a.iter().all(|_| a.iter().all(|_| ready)))";
+    check_too_large(&format!("{{ let a = [{}]; {passes} }}", "1,".repeat(12)), "too long to run");
 
     for doubled in ["let a = (a, a);", "let a = [a, a];"] {
         check_too_large(
