@@ -15,6 +15,8 @@ const SPEED_MIN = 1.5;
 const TICK = 50;
 /** A struct as Rust prints it, whose fields may be structs too. */
 const STRUCT = /\w+ \{(?:[^{}]|\{[^{}]*\})*\}/g;
+/** An input such as `State::Dead`, which is the same in every decision. */
+const CONSTANT = /^\w+::\w+$/;
 
 export class Theater {
   /** Whether playback will pause at the reader's decision. */
@@ -131,7 +133,7 @@ export class Theater {
     return h(
       'dl',
       null,
-      rule.inputs.map(([text], index) => row(text, inputs[index])),
+      rule.inputs.flatMap(([text], index) => (CONSTANT.test(text) ? [] : row(text, inputs[index]))),
       panic ? row(target, 'panics', 'result') : row(target, result ?? '', 'result'),
     );
   }
