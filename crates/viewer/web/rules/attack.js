@@ -46,7 +46,7 @@ export class Attack {
     for (const attempt of attempts(this.rule, runsWanted * TRIES_PER_RUN)) {
       const trial = await this.trial(attempt.run);
       const harm = await this.#harm(attempt, trial);
-      if (harm) return this.#explain(attempt.run, harm);
+      if (harm) return this.#explain(attempt, harm);
 
       // A run is no evidence if it never reached the rule, or if the node fails it in any case.
       if (trial.rule.decisions > 0 && trial.findings.length === 0) runs++;
@@ -54,7 +54,7 @@ export class Attack {
     }
 
     const harm = previous && (await this.#harm({ run: previous }, await this.trial(previous)));
-    if (harm) return this.#explain(previous, harm);
+    if (harm) return this.#explain({ run: previous }, harm);
 
     if (runs === 0) throw new Error('no run reached your line');
     return { kind: 'survived', runs };
@@ -96,10 +96,11 @@ export class Attack {
     return id ? { kind: 'finding', id } : undefined;
   }
 
-  /** @type {(run: RuleRun, harm: Harm) => Promise<RuleLoss>} */
-  async #explain(run, harm) {
+  /** @type {(attempt: Attempt, harm: Harm) => Promise<RuleLoss>} */
+  async #explain(attempt, harm) {
+    const decision = await this.#culprit(attempt, harm);
     /** @type {RuleLoss} */
-    const loss = { kind: 'lost', run, harm, decision: await this.#culprit(run, harm) };
+    const loss = { kind: 'lost', run: attempt.run, harm, decision };
 
     // The words for a lack of progress describe the whole run, so that must stay as it is.
     return harm.kind === 'no progress' ? loss : this.#shrink(loss);
@@ -115,7 +116,7 @@ export class Attack {
       if (JSON.stringify(harm) !== JSON.stringify(loss.harm)) return;
 
       // Otherwise, the blame could move to a server that only reveals the damage later.
-      const decision = await this.#culprit(run, loss.harm);
+      const decision = await this.#culprit({ run }, loss.harm);
       if (!movesOn(loss.decision, decision)) loss = { ...loss, run, decision };
     };
 
@@ -134,28 +135,45 @@ export class Attack {
     return loss;
   }
 
-  /** @type {(run: RuleRun, harm: Harm) => Promise<Decision | null>} */
-  async #culprit(run, harm) {
-    const watched = await this.#blame(run, harm);
-    return watched === null ? null : (await this.trial(run, { watched })).rule.watched;
+  /** @type {(attempt: Attempt, harm: Harm) => Promise<Decision | null>} */
+  async #culprit(attempt, harm) {
+    /** @param {number | null} watched */
+    const decisionAt = async watched =>
+      watched === null ? null : (await this.trial(attempt.run, { watched })).rule.watched;
+
+    const blamed = await decisionAt(await this.#blame(attempt, harm));
+    if (harm.kind !== 'no progress') return blamed;
+
+    // A cluster that is stuck repeats its mistake, and the first time makes the better story.
+    const first = await decisionAt((await this.trial(attempt.run)).rule.firstDifference);
+    return first?.inputs.join() === blamed?.inputs.join() ? first : blamed;
   }
 
   /**
    * The number of the decision after which even the node's own line can't prevent the harm.
-   * @type {(run: RuleRun, harm: Harm) => Promise<number | null>}
+   * @type {(attempt: Attempt, harm: Harm) => Promise<number | null>}
    */
-  async #blame(run, harm) {
+  async #blame({ run, goal }, harm) {
     const { decisions, firstDifference, firstPanic } = (await this.trial(run)).rule;
     if (harm.kind === 'panic') return firstPanic;
-    if (harm.kind === 'no progress' || firstDifference === null) return firstDifference;
+    if (firstDifference === null) return null;
+
+    /** @param {Trial} trial */
+    let isHarmed = trial => trial.findings.length > 0;
+    if (goal && harm.kind === 'no progress') {
+      // No single decision is to blame for missing a rate.
+      if (goal.percent !== null || goal.traffic !== null) return firstDifference;
+
+      const usual = await this.trial(run, { until: 0 });
+      isHarmed = trial => fallsShort(trial, usual, goal);
+    }
 
     let harmless = firstDifference;
     let harmful = decisions;
     while (harmful - harmless > 1) {
       const until = Math.floor((harmless + harmful) / 2);
-      const { findings } = await this.trial(run, { until });
 
-      if (findings.length > 0) harmful = until;
+      if (isHarmed(await this.trial(run, { until }))) harmful = until;
       else harmless = until;
     }
     return harmless;

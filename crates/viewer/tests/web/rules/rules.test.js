@@ -60,6 +60,12 @@ test('the blame goes to the leader that commits too early, not to the one that r
   assert.deepEqual([decision.node, ...decision.inputs.slice(0, 2)], [0, '1', '3']);
 });
 
+test('a write that hangs is blamed on the response that would have been enough', async () => {
+  const { decision } = await attack(RULES['quorum-size'], 'cx.node_count()').verdict();
+
+  assert.deepEqual([...decision.inputs, decision.result], ['3', '2', '3']);
+});
+
 test("a bug's diff doesn't give away a rule", () => {
   const lines = Object.values(readAsset('pieces')).flatMap(({ node, bugs }) =>
     bugs.flatMap(([, , diff]) => diff.hunks.flat().map(([sign, text]) => ({ node, sign, text }))),
