@@ -94,7 +94,7 @@ function harmOf(film, { harm, decision }) {
   if (harm.kind === 'no progress') return { at: end, words: film.lesson.words(harm.words) };
 
   if (harm.kind === 'panic') {
-    const node = capitalized(nameOf(film, decision?.node ?? 0));
+    const node = subjectOf(film, decision?.node ?? 0);
     const message = decision?.panic?.replaceAll('`', '');
     return { at: decision?.at ?? end, words: `${node} panics in your line: ${message}.` };
   }
@@ -128,11 +128,16 @@ function endAt(film, end) {
 function insertDecision(film, { node, at }) {
   const { paragraphs } = film;
   const index = Math.max(0, paragraphs.findLastIndex(({ from }) => from < at));
-  const text = `${capitalized(nameOf(film, node))} runs your line.`;
+  const text = `${subjectOf(film, node)} runs your line.`;
 
   paragraphs.splice(index + 1, 0, { from: at, to: paragraphs[index].to, text, code: [] });
   paragraphs[index].to = at;
   return index + 1;
+}
+
+/** A node's name at the start of a sentence. @type {(film: Film, node: number) => string} */
+function subjectOf(film, node) {
+  return capitalized(film.lesson.say(`subject n${node + 1}`) ?? nameOf(film, node));
 }
 
 /** @param {string} text */
