@@ -48,6 +48,7 @@ export async function tellStory(send, rule, run, { text, loss } = { text: '' }) 
     turn.text = listed(turn.text, ';').map(move => moveInWords(film, move)).join(' ').trim();
   }
   film.paragraphs = withoutSilentTurns(film.paragraphs);
+  insertResponses(film);
   if (!loss) return { film, decisionStep: -1, harm: '' };
 
   const { at, words } = harmOf(film, loss);
@@ -121,14 +122,25 @@ function endAt(film, end) {
   film.paragraphs[film.paragraphs.length - 1].to = end;
 }
 
-/**
- * Splits the paragraph in which the decision is made. Returns the index of the second part.
- * @type {(film: Film, decision: Decision) => number}
- */
+/** Adds a step for each response that has a `say: response` line. @param {Film} film */
+function insertResponses(film) {
+  for (const { begin, end, who, outcome, raw } of film.calls) {
+    const text = film.lesson.say(`response ${who} ${outcome} ${raw}`);
+    if (text && begin >= film.begin && end < film.header.end) insertStep(film, end, text);
+  }
+}
+
+/** @type {(film: Film, decision: Decision) => number} */
 function insertDecision(film, { node, at }) {
-  const { paragraphs } = film;
+  return insertStep(film, at, `${subjectOf(film, node)} runs your line.`);
+}
+
+/**
+ * Splits the paragraph that contains this moment. Returns the index of the second part.
+ * @type {(film: Film, at: number, text: string) => number}
+ */
+function insertStep({ paragraphs }, at, text) {
   const index = Math.max(0, paragraphs.findLastIndex(({ from }) => from < at));
-  const text = `${subjectOf(film, node)} runs your line.`;
 
   paragraphs.splice(index + 1, 0, { from: at, to: paragraphs[index].to, text, code: [] });
   paragraphs[index].to = at;
