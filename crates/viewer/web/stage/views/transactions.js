@@ -27,17 +27,27 @@ export function transactions(setting) {
     .filter(({ begin }) => begin >= film.begin)
     .map(call => read(film, call, origin));
   const pairs = all.flatMap((later, nth) => {
-    const earlier = all
+    const overlapping = all
       .slice(0, nth)
-      .findLast(({ call }) => call.end + film.beat / 4 > later.call.begin);
+      .filter(({ call }) => call.end + film.beat / 4 > later.call.begin);
+    const earlier = overlapping.findLast(it => isRival(it, later)) ?? overlapping.at(-1);
     return earlier ? [[earlier, later]] : [];
   });
   /** The pair that this moment belongs to. @type {(time: number) => Transaction[]} */
   const pairAt = time =>
     pairs.findLast(([first]) => first.call.begin <= time) ?? pairs[0] ?? all.slice(0, 2);
-  return centred(setting, 680, own =>
-    stack([columns(own, pairs.length ? pairs : [all.slice(0, 2)], pairAt), graph(own, pairAt)]),
-  );
+  return centred(setting, 680, own => {
+    const statements = columns(own, pairs.length ? pairs : [all.slice(0, 2)], pairAt);
+    return own.args.includes('without graph') ? statements : stack([statements, graph(own, pairAt)]);
+  });
+}
+
+/** Whether both change the same row. @type {(...pair: Transaction[]) => boolean} */
+function isRival(one, other) {
+  /** @param {Transaction} transaction */
+  const changedKeys = ({ steps }) => steps.filter(({ verb }) => verb !== 'r').map(({ key }) => key);
+
+  return changedKeys(one).some(key => changedKeys(other).includes(key));
 }
 
 /** @type {(film: Film, call: Call, origin: Int32Array) => Transaction} */
