@@ -213,7 +213,9 @@ function way({ sheet, setting: { film, memory }, now, x, y, all }, row, line) {
   const usual = flight && flight.ends - flight.sent < film.beat * 0.7 ? 30 : 12;
   const short = line.lands > line.row ? BESIDE_CRASH : usual;
   const most = isLost ? Math.max(0.5, 1 - short / Math.abs(x(to) - x(from))) : 1;
-  const part = isOver ? most : Math.max(0.08, Math.min(most, progress(film, flight, now.time)));
+  // A message that leaves as the story ends will never move, so it must reach its label at once.
+  const least = film.lesson.isReadOnly && flight?.sent === film.header.told ? 0.65 : 0.08;
+  const part = isOver ? most : Math.max(least, Math.min(most, progress(film, flight, now.time)));
   // A lost message stops short of its lane, but still comes down to the row of the crash.
   const descent = line.lands > line.row ? most : 1;
   const tip = [x(from) + (x(to) - x(from)) * part, y(start + ((goal - start) * part) / descent)];
