@@ -153,13 +153,14 @@ function card(sheet, { film, args }, node, now, { x, y, w, h }, hasRole) {
       stroke,
       r: 4,
     });
-    if (names.includes(owner)) {
+    const hasTally = names.includes(owner);
+    if (hasTally) {
       const fill = ['blue', 'green', 'plum', 'cyan'][names.indexOf(owner) % 4];
       for (let unit = 0; unit < Math.min(Number(count), (w - 10) / 8 - 1); unit++) {
-        sheet.rect('front', x + 5 + unit * 8, middle + 6, 6, 3.5, { fill });
+        sheet.rect('front', x + 5 + unit * 8, middle + 7, 6, 2.5, { fill });
       }
     }
-    sheet.text('text', x + w / 2, middle - 1, fitted(text, w - 4, size), {
+    sheet.text('text', x + w / 2, middle - (hasTally ? 2 : 1), fitted(text, w - 4, size), {
       size,
       fill: isStill ? 'muted' : 'ink',
       anchor: 'middle',
