@@ -124,6 +124,7 @@ visit() {
 }
 
 (true > /pipe; printf w >> /released) &
+sleep 1; test -p /pipe
 visit 'true < /pipe' w
 (true < /pipe; printf r >> /released) &
 visit 'true > /pipe' r
@@ -134,8 +135,11 @@ for _ in 1 2; do (true < /pipe; printf r >> /released) & done
 visit 'true > /pipe' rr
 "#;
 
-    probed("pipe-visits", "services: { probe: { <<: *probe } }", &[], "", script)
-        .sim("", 0, &["passed"]);
+    probed("pipe-visits", "services: { probe: { <<: *probe } }", &[], "", script).sim(
+        "",
+        0,
+        &["passed"],
+    );
 }
 
 #[test]
@@ -159,8 +163,11 @@ read word < /pipe
 is "$word" re:hi
 "#;
 
-    probed("pipe-latecomers", "services: { probe: { <<: *probe } }", &[], "", script)
-        .sim("", 0, &["passed"]);
+    probed("pipe-latecomers", "services: { probe: { <<: *probe } }", &[], "", script).sim(
+        "",
+        0,
+        &["passed"],
+    );
 }
 
 #[test]

@@ -6,7 +6,7 @@
 use std::os::fd::OwnedFd;
 
 use nix::libc;
-use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
+use rustix::fs::{CWD, FileType, Mode, OFlags, ResolveFlags, openat2};
 use rustix::io::Errno;
 
 use super::handler::{Outcome, Result};
@@ -53,6 +53,12 @@ fn look_up(kernel: &mut Kernel, call: &Call, path: u64, flags: i32) -> Result<Op
         libc::AT_SYMLINK_NOFOLLOW if path.is_absolute() => OFlags::PATH | OFlags::NOFOLLOW,
         _ => return Ok(None),
     };
+
+    // Before Linux 6.10, even this descriptor's close looks like a reader to a pipe's writer.
+    if rustix::fs::lstat(&path).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode).is_fifo()) {
+        return Ok(None);
+    }
+
     // A symlink may lead to /proc/self, which is another directory for the supervisor.
     match openat2(CWD, &path, flags, Mode::empty(), ResolveFlags::NO_SYMLINKS) {
         Err(Errno::NOENT) => Err(Errno::NOENT.into()),
