@@ -23,6 +23,7 @@ pub(crate) mod effects;
 pub mod explain;
 pub mod facts;
 pub mod gaps;
+pub(crate) mod idle;
 pub(crate) mod limits;
 mod mask;
 pub(crate) mod objects;

@@ -39,6 +39,20 @@ clients.visitor.requests = [{ post = "{app}/cgi-bin/order?{unique}" }]
     project
 }
 
+/// Like `with_workers`, but the two instances belong to the services `worker` and `other`.
+fn with_two_services(name: &str, work: &str) -> Project {
+    let project = with_workers(name, "data", ORDER, work);
+    let read = |file| std::fs::read_to_string(project.here.join(file)).expect("it was written");
+
+    let compose = read("compose.yaml")
+        .replace("  worker:", "  worker: &worker")
+        .replace("scale: 2", "scale: 1")
+        .replace("volumes: {", "  other: *worker\nvolumes: {");
+    project.write("compose.yaml", &compose);
+    project.write("system.toml", &(read("system.toml") + "machines.other.image = 'box.tar'"));
+    project
+}
+
 /// Ships each of `jobs` that exists, with a pause of this many seconds before each round.
 fn poll(seconds: &str, jobs: &str, ship: &str) -> String {
     format!("while sleep {seconds}; do for job in {jobs}; do [ -e $job ] && {ship}; done; done")
@@ -102,4 +116,75 @@ fn a_wait_that_too_many_polls_cut_short_is_inconclusive() {
     let work = format!("echo on > state; while sleep 0.1; do {reads} done");
 
     with_workers("restless", "data", ORDER, &work).run(RACES, 2, &["worker", "too often"]);
+}
+
+#[test]
+fn too_many_polls_do_not_hide_a_race_between_requests() {
+    let number = "n=$(cat invoices.csv | wc -l); echo $n,$QUERY_STRING >> invoices.csv";
+    let burst = "for _ in $(seq 10100); do read line < state; done";
+    let work = format!("echo on > state; sleep 5; {burst}; sleep 9999");
+
+    with_workers("restless-race", "data", number, &work).run(RACES, 1, &["RACE-DATA"]);
+}
+
+#[test]
+fn workers_meet_if_they_sleep_in_several_steps() {
+    let work = poll("1; sleep 1; sleep 1", "new/*", SHIP);
+
+    with_workers("steps", "data", ORDER, &work).run(RACES, 1, &[BOTH_PICK_UP]);
+}
+
+#[test]
+fn workers_meet_if_a_job_is_slow() {
+    let ship = SHIP.replace("&& echo", "&& sleep 2 && echo");
+    let work = format!("[ $HOSTNAME = worker-2 ] && sleep 9; {}", poll("20", "new/*", &ship));
+
+    with_workers("slow", "data", ORDER, &work).run(RACES, 1, &[BOTH_PICK_UP]);
+}
+
+#[test]
+fn a_heartbeat_does_not_hide_the_work() {
+    for (name, file) in [("beat", "$HOSTNAME.tmp"), ("random-beat", "$HOSTNAME.$RANDOM")] {
+        let beat = format!("5; f={file}; echo up > $f; read _ < $f; rm $f");
+        let work = poll(&beat, "new/*", SHIP);
+
+        with_workers(name, "data", ORDER, &work).run(RACES, 1, &[BOTH_PICK_UP]);
+    }
+}
+
+#[test]
+fn workers_of_two_services_meet_whichever_fails_to_claim() {
+    for careless in ["worker", "other"] {
+        let ship = format!("{{ [ $HOSTNAME = {careless} ] || {{ {CLAIM}; }}; }} && {SHIP}");
+        let work = format!("[ $HOSTNAME = other ] && sleep 7; {}", poll("20", "new/*", &ship));
+
+        with_two_services(&format!("careless-{careless}"), &work).run(RACES, 1, &[BOTH_PICK_UP]);
+    }
+}
+
+#[test]
+fn workers_may_record_which_of_them_has_done_each_job() {
+    let order = "for n in 1 2; do echo $QUERY_STRING > $$.part && mv $$.part new/$$-$n; done";
+    let ship = format!("{CLAIM} && {}", SHIP.replace("echo $id", "echo $id $HOSTNAME"));
+
+    with_workers("signed", "data", order, &poll("5", "new/*", &ship)).run(RACES, 0, &["passed"]);
+}
+
+#[test]
+fn a_hold_does_not_outlast_a_claim() {
+    let expire = "20; for old in worker-?; do [ -e $old ] || continue
+        [ $(($(date +%s) - $(date -r $old +%s))) -gt 10 ] && mv $old new/again; done; true";
+    let ship = format!("touch -c $job && {CLAIM} && {SHIP}");
+
+    with_workers("lease", "data", ORDER, &poll(expire, "new/*", &ship)).run(RACES, 0, &["passed"]);
+}
+
+#[test]
+fn a_hold_that_catches_no_worker_is_listed_as_not_tested() {
+    // It only takes a lock after its first two pauses, which are those of the references.
+    let lock = "[ $(($(date +%s) - start)) -gt 5 ] && [ $((n += 1)) -le 2 ] && mkdir l && rmdir l";
+    let work =
+        poll("0; start=$(date +%s); sleep 5", "new/*", &format!("{CLAIM} && {SHIP} && {lock}"));
+
+    with_workers("missed", "data", ORDER, &work).run(RACES, 0, &["could not make them meet"]);
 }

@@ -480,8 +480,22 @@ impl Program {
     }
 
     pub fn shares_storage(&self) -> bool {
-        let mut mounts = self.containers().flat_map(|container| &container.mounts);
-        mounts.any(|mount| matches!(mount.source, container::Source::Shared { .. }))
+        self.shared_places().next().is_some()
+    }
+
+    /// Whether both can see some of the same files.
+    pub fn shares_storage_with(&self, other: &Self) -> bool {
+        self.shared_places().any(|own| {
+            other.shared_places().any(|place| place.starts_with(own) || own.starts_with(place))
+        })
+    }
+
+    fn shared_places(&self) -> impl Iterator<Item = &Path> {
+        let mounts = self.containers().flat_map(|container| &container.mounts);
+        mounts.filter_map(|mount| match &mount.source {
+            container::Source::Shared { place, .. } => Some(place.as_path()),
+            _ => None,
+        })
     }
 
     /// Describes a version by its number, where 0 is the one under `[machines]`.

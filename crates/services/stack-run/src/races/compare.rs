@@ -182,7 +182,11 @@ impl References {
 
     pub(super) fn mask(&self) -> Mask {
         let twins = self.trials.iter().enumerate().filter_map(|(position, (schedule, trial))| {
-            let (_, first) = self.trials[..position].iter().find(|it| it.0 == *schedule)?;
+            // It makes no difference which worker has done a job, even if it records its name.
+            let (_, first) = self.trials[..position].iter().find(|(other, earlier)| {
+                other == schedule
+                    || self.kind == PairKind::Timers && has_same_fields(earlier, trial)
+            })?;
             Some([&first.facts[..], &trial.facts])
         });
         Mask::learn(&Vec::from_iter(twins))
@@ -231,6 +235,14 @@ impl References {
         let (actual, serial) = (text(trial), text(self.serial().next()?));
         (actual != serial).then(|| Contrast::new(RESPONSES.into(), actual, serial))
     }
+}
+
+fn has_same_fields(one: &Trial, other: &Trial) -> bool {
+    let [one, other] = [one, other].map(|trial| {
+        let facts = trial.facts.iter();
+        Vec::from_iter(facts.map(|fact| (&fact.subject, Vec::from_iter(fact.fields.keys()))))
+    });
+    one == other
 }
 
 /// By how much each number has changed.

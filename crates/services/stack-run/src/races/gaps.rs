@@ -22,6 +22,7 @@ pub enum Gap {
     Crash,
     QuietJob,
     LateWork,
+    MissedWorker,
 }
 
 /// A gap stays open unless some other trial of the same request has closed it.
@@ -85,6 +86,10 @@ impl Gap {
             Self::LateWork => format!(
                 "failures around {requests}: it comes too long after its request. Raise `settle` \
                  under [test]"
+            ),
+            Self::MissedWorker => format!(
+                "some overlaps of two workers on the job of {requests}: the trial could not make \
+                 them meet"
             ),
             Self::DailyJob => {
                 format!("{requests}: after one visit, no email or row was written every day")

@@ -107,8 +107,8 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
     let step = &steps[position];
     let mut kinds = vec![PairKind::Twice, PairKind::Users];
     if let Some(background) = &step.background {
-        let poller = background.poll.as_ref().map(|it| &system.programs[it.program()]);
-        kinds.extend(poller.filter(|it| it.hosts.len() > 1).map(|_| PairKind::Timers));
+        let has_rivals = background.poll.as_ref().is_some_and(|poll| poll.hosts(system).len() > 1);
+        kinds.extend(has_rivals.then_some(PairKind::Timers));
         kinds.push(PairKind::Background);
     }
     for (field, is_list) in vary::fields(&step.request) {

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_stack_model::config::Request;
-use splitbrain_stack_model::ids::ProgramId;
+use splitbrain_stack_model::config::{Request, System};
+use splitbrain_stack_model::ids::{HostId, ProgramId};
 
 use super::facts::{Fact, FactKind};
 use crate::record::CallKind;
@@ -82,15 +82,15 @@ pub struct Background {
 pub enum Poll {
     /// With this periodic call.
     Call(CallKind),
-    /// This program looks at shared storage, which may leave no call.
-    Storage(ProgramId),
+    /// These hosts look at shared storage. `call` is the text of a poll, unless it leaves no call.
+    Storage { hosts: Vec<HostId>, call: Option<String> },
 }
 
 impl Poll {
-    pub(crate) const fn program(&self) -> ProgramId {
+    pub(crate) fn hosts<'a>(&'a self, system: &'a System) -> &'a [HostId] {
         match self {
-            Self::Call(kind) => kind.from,
-            Self::Storage(program) => *program,
+            Self::Call(kind) => &system.programs[kind.from].hosts,
+            Self::Storage { hosts, .. } => hosts,
         }
     }
 }

@@ -33,8 +33,8 @@ pub(crate) enum Schedule {
     /// This side is held for just as long, but the other one waits its turn.
     Slow(usize, Point),
     Together,
-    /// Two instances run each tick of a timer. The first is held at this point, or finishes first.
-    Ticks(Option<Point>),
+    /// Two instances run each tick of a timer. This one is held at the point, or finishes first.
+    Ticks(usize, Option<Point>),
     Lagging,
     /// A and all later steps. A is repeated before the step with this offset, or at the end.
     Redelivered(Option<usize>),
@@ -337,7 +337,7 @@ impl Schedule {
     /// The schedules whose results are correct by definition.
     pub(crate) fn references(kind: &PairKind) -> Vec<Self> {
         match kind {
-            PairKind::Timers => vec![Self::Ticks(None)],
+            PairKind::Timers => vec![Self::Ticks(A, None), Self::Ticks(B, None)],
             PairKind::Background => vec![Self::WorkersWait],
             PairKind::Callback | PairKind::Lag => vec![Self::Serial(A)],
             PairKind::Redelivery => vec![Self::Redelivered(None)],
@@ -357,9 +357,7 @@ impl Schedule {
         let own = references.last().map(|it| it.1.calls_of(Some(A))).unwrap_or_default();
         let everywhere = || points::holds(record, &own, None).into_iter();
         match pair.kind {
-            PairKind::Timers => {
-                everywhere().filter(|it| it.skip == 0).map(Some).map(Self::Ticks).collect()
-            }
+            PairKind::Timers => Self::ticks(record, references),
             PairKind::Background | PairKind::Callback => {
                 everywhere().map(|it| Self::Held(A, it)).collect()
             }
@@ -367,6 +365,29 @@ impl Schedule {
             PairKind::Redelivery => [1, usize::MAX].map(Some).map(Self::Redelivered).into(),
             _ => Self::overlaps(record, pair, references),
         }
+    }
+
+    /// B is only held too if it picks up the work with other code than A.
+    fn ticks(record: &Record, references: &[(Self, Trial)]) -> Vec<Self> {
+        let (mut all, mut held_program) = (Vec::new(), None);
+
+        for side in [A, B] {
+            let reference = references.iter().rfind(|(it, _)| *it == Self::Ticks(side, None));
+            let Some((_, trial)) = reference else { continue };
+            let own = trial.calls_of(Some(side));
+            let Some(first) = own.first() else { continue };
+
+            let program = Some(record.calls[*first].kind.from);
+            let is_next_stage = trial.calls_of(Some(A)).first().is_some_and(|call| call < first);
+            if program == held_program || is_next_stage {
+                continue;
+            }
+            held_program = program;
+
+            let points = points::holds(record, &own, None).into_iter().filter(|it| it.skip == 0);
+            all.extend(points.map(|point| Self::Ticks(side, Some(point))));
+        }
+        all
     }
 
     fn overlaps(record: &Record, pair: &Pair, references: &[(Self, Trial)]) -> Vec<Self> {

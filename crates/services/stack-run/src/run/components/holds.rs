@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use splitbrain_stack_model::ids::{CallId, HostId, Side};
 use splitbrain_stack_model::time::SECOND;
 
+use crate::races::idle::IdleCalls;
 use crate::record::{Call, CallKind, EntryKind, TrialEvent};
 use crate::run::world::{Endpoint, World};
 
@@ -16,6 +17,7 @@ pub(crate) struct Holds {
     pub(crate) traps: Vec<Trap>,
     /// The calls that are being held, each with the endpoint that is waiting for it.
     pub(crate) held: Vec<(CallId, Endpoint)>,
+    pub(crate) idle: IdleCalls,
     /// If the clients take turns, their requests, of which only the first may proceed.
     queue: Option<VecDeque<(CallId, Endpoint)>>,
     turn_started: u64,
@@ -85,10 +87,15 @@ impl Holds {
 
     /// What the first trap that matches a request or response does to it.
     fn catch(&mut self, call: &Call, sender: Side) -> Option<Action> {
+        // A heartbeat's write has the same kind as the one that a trap is waiting for.
+        let is_heartbeat =
+            || call.is_file_operation() && call.parent.is_none() && self.idle.contains(call);
+
         let position = self.traps.iter().position(|trap| {
             trap.sender == sender
                 && trap.kind.as_ref().is_none_or(|it| *it == call.kind)
                 && trap.caller.is_none_or(|it| it == call.from)
+                && (trap.action == Action::HoldAll || !is_heartbeat())
         })?;
         let Trap { ref mut skip, action, .. } = self.traps[position];
         if *skip > 0 {

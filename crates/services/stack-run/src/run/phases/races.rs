@@ -52,7 +52,7 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
         Err(Halt::Failed(failure)) => driver.totals.break_off(&failure.finding.sentence),
     }
     note_stub_calls(&mut driver);
-    driver.totals.not_tested.extend(driver.activity.gap());
+    driver.activity.note_gaps(driver.run, &mut driver.totals);
     Ok(driver.totals)
 }
 

@@ -1,12 +1,15 @@
 //! Tells the work that a request causes from what the services do anyway, and waits for that work.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use splitbrain_stack_model::ids::CallId;
+use splitbrain_core::SharedSort;
+use splitbrain_stack_model::ids::{CallId, HostId, ProgramId};
 use splitbrain_stack_model::time::{MS, SECOND};
 
+use crate::races::idle::{IdleCalls, Scope, finds_something};
 use crate::races::step::{Background, Poll};
+use crate::races::trial::Trials;
 use crate::record::{Call, CallKind};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -24,13 +27,14 @@ const UNSEEN_PERIOD: u64 = 10 * SECOND;
 
 #[derive(Default)]
 pub(super) struct Activity {
-    /// The calls of an idle system, each with whether it finds anything.
-    idle: BTreeSet<(CallKind, bool)>,
+    idle: IdleCalls,
     periods: BTreeMap<Timer, u64>,
     /// The assumed period of any polls that leave no calls behind.
     unseen_period: u64,
     /// Whether a wait has ended before its time, or before the work did.
     has_given_up: bool,
+    /// The service whose file operations have used up a wait.
+    restless: Option<ProgramId>,
 }
 
 /// A kind of periodic call. All files have the same kinds, so those of shared storage have a path.
@@ -53,10 +57,6 @@ pub(super) fn service_calls<'r>(
     all.filter(|(_, it)| it.is_work() && run.system.program(it.from).is_service())
 }
 
-fn finds_something(call: &Call) -> bool {
-    call.response.as_ref().is_some_and(|response| !response.is_empty())
-}
-
 fn uses_storage(run: &Run<'_>, call: &Call) -> bool {
     call.is_file_operation() && run.system.program(call.from).shares_storage()
 }
@@ -71,7 +71,10 @@ impl Activity {
     /// Watches the system while nobody uses it.
     pub(super) fn learn(&mut self, run: &mut Run<'_>) -> Result<(), Halt> {
         let (first, mut last) = (run.world.record.calls.len(), BTreeMap::new());
-        self.has_given_up |= !Budget::new(run).wait(run, LONG_WAIT)?;
+        let (budget, start) = (Budget::new(run), run.world.now());
+        if run.until(LONG_WAIT, |run| budget.is_spent(run))? {
+            self.give_up(run, &budget);
+        }
 
         let has_sqlite = run.system.programs.iter().any(|program| program.sqlite.is_some());
         let sharers =
@@ -87,20 +90,33 @@ impl Activity {
             let previous = last.insert((call.from, timer.clone()), call.sent);
             let period = call.sent - previous.unwrap_or(0);
             if id.0 >= first || call.ended.is_none() {
-                self.idle.insert((call.kind.clone(), finds_something(call)));
+                let scope = if uses_storage(run, call) { Scope::File } else { Scope::Kind };
+                self.idle.insert(call, scope);
             }
             if id.0 >= first && !call.is_blocking && period > BRIEF / 4 {
                 self.periods.insert(timer, period);
             }
         }
+
+        // A name that never repeats is probably random, unless it only belongs to the startup.
+        let mut uses = BTreeMap::<_, Vec<_>>::new();
+        for (_, call) in service_calls(run, first).filter(|(_, call)| uses_storage(run, call)) {
+            uses.entry((&call.kind, call.resource.name())).or_default().push(call);
+        }
+        for calls in uses.values() {
+            if let [only] = calls[..]
+                && only.sent > start.midpoint(run.world.now())
+            {
+                self.idle.insert(only, Scope::Directory);
+            }
+        }
+
+        run.holds.idle = self.idle.clone();
         Ok(())
     }
 
     pub(super) fn is_work(&self, call: &Call) -> bool {
-        let key = |has_found| (call.kind.clone(), has_found);
-        !call.is_listing()
-            && !self.idle.contains(&key(true))
-            && (finds_something(call) || !self.idle.contains(&key(false)))
+        !call.is_listing() && !self.idle.contains(call)
     }
 
     pub(super) fn changes_something(&self, write: &Call) -> bool {
@@ -118,6 +134,16 @@ impl Activity {
 
     /// Waits until there has been no work for this long.
     pub(super) fn settle(&mut self, run: &mut Run<'_>, quiet: u64) -> Result<(), Halt> {
+        self.settle_until(run, quiet, |_| false)
+    }
+
+    /// Like `settle`, but stops early once a condition holds.
+    pub(super) fn settle_until(
+        &mut self,
+        run: &mut Run<'_>,
+        quiet: u64,
+        is_done: impl Fn(&Run<'_>) -> bool,
+    ) -> Result<(), Halt> {
         let (budget, start) = (Budget::new(run), run.world.now());
         let deadline = start + 3 * LONG_WAIT;
 
@@ -125,22 +151,43 @@ impl Activity {
             let last = service_calls(run, budget.first).rfind(|(_, call)| self.is_work(call));
             let end = last.map_or(start, |(_, call)| call.sent) + quiet;
             let now = run.world.now();
-            if now >= end {
+            if now >= end || is_done(run) {
                 return Ok(());
             }
 
-            if now >= deadline || !budget.wait(run, end.min(deadline) - now)? {
-                self.has_given_up = true;
+            if now >= deadline || budget.is_spent(run) {
+                self.give_up(run, &budget);
                 return Ok(());
             }
+            run.until(end.min(deadline) - now, |run| budget.is_spent(run) || is_done(run))?;
         }
     }
 
-    /// What the waits so far may have missed, for the list of what was not tested.
-    pub(super) fn gap(&self) -> Option<String> {
-        let gap = "background work that starts late or takes long: the services are too busy to \
-                   wait for it. Poll less often, or use smaller jobs";
-        self.has_given_up.then(|| gap.into())
+    fn give_up(&mut self, run: &Run<'_>, budget: &Budget) {
+        if budget.file_operations.get() > FILE_OPERATIONS_MAX {
+            let last = run.world.record.calls.iter().rfind(|call| uses_storage(run, call));
+            self.restless = last.map(|call| call.kind.from);
+        } else {
+            self.has_given_up = true;
+        }
+    }
+
+    /// Notes what the waits so far may have missed.
+    pub(super) fn note_gaps(&self, run: &Run<'_>, totals: &mut Trials) {
+        const LATE_WORK: &str = "background work that starts late or takes long";
+
+        if self.has_given_up {
+            totals.not_tested.insert(format!(
+                "{LATE_WORK}: the services are too busy to wait for it. Poll less often, or use \
+                 smaller jobs"
+            ));
+        }
+        if let Some(service) = self.restless {
+            let name = &run.system.programs[service].name;
+            totals.note_uncompared(format!(
+                "{LATE_WORK}: {name} uses its files too often to wait for it. Poll less often"
+            ));
+        }
     }
 
     /// Describes the work that was done for a request, but not as part of it.
@@ -157,13 +204,14 @@ impl Activity {
         let polls = service_calls(run, id.0).filter(|(own, call)| {
             *own <= first_id && call.from == first.from && call.sent + BRIEF >= first.sent
         });
-        let polls = polls.rev().filter_map(|it| self.periods.get_key_value(&timer(run, it.1)));
+        let polls =
+            polls.rev().filter_map(|(_, call)| Some((call, *self.periods.get(&timer(run, call))?)));
 
         // If a file has been used many times since the request, that is not how the work is found.
         let wait = first.sent.saturating_sub(request.ended?);
-        let polls = polls.filter(|((_, path), period)| path.is_none() || wait <= 2 * **period);
-        let poll = polls.max_by_key(|it| it.1.next_multiple_of(4 * BRIEF));
-        let delay = wait + poll.map_or(0, |it| *it.1);
+        let polls = polls.filter(|(call, period)| !uses_storage(run, call) || wait <= 2 * period);
+        let poll = polls.max_by_key(|(_, period)| period.next_multiple_of(4 * BRIEF));
+        let delay = wait + poll.map_or(0, |(_, period)| period);
         // The next poll may be further away than this one was.
         let is_polled_unseen = poll.is_none() && delay > BRIEF;
         let delay = if is_polled_unseen { delay.max(self.unseen_period) } else { delay };
@@ -172,33 +220,42 @@ impl Activity {
         let is_handed_over = first.is_file_operation() && first.from != request.to;
         let may_poll_storage =
             run.system.program(first.from).shares_storage() && (is_polled_unseen || is_handed_over);
+        let storage = |call| Poll::Storage { hosts: self.pollers(run, first.kind.from), call };
         let poll = match poll {
-            Some(((kind, None), _)) => Some(Poll::Call(kind.clone())),
-            Some(_) => Some(Poll::Storage(first.kind.from)),
-            None => may_poll_storage.then_some(Poll::Storage(first.kind.from)),
+            Some((call, _)) if uses_storage(run, call) => Some(storage(Some(call.text.clone()))),
+            Some((call, _)) => Some(Poll::Call(call.kind.clone())),
+            None => may_poll_storage.then(|| storage(None)),
         };
         Some(Background { quiet: pause.max(delay + BRIEF), pause, poll })
+    }
+
+    /// The instances of a worker, and of the other services that may poll the same storage.
+    fn pollers(&self, run: &Run<'_>, worker: ProgramId) -> Vec<HostId> {
+        let programs = &run.system.programs;
+        let mut pollers = Vec::new();
+
+        for (id, program) in programs.iter_enumerated().filter(|(_, it)| it.is_service()) {
+            let host = program.hosts[0];
+            let has_timer =
+                self.periods.keys().any(|(kind, path)| kind.from == id && path.is_some());
+            let may_poll =
+                run.world.hosts[host].is_running && (has_timer || !run.world.listens(host));
+
+            if id == worker || may_poll && program.shares_storage_with(&programs[worker]) {
+                let hosts = program.hosts.iter().enumerate();
+                pollers.extend(hosts.map(|(instance, host)| (instance, id != worker, *host)));
+            }
+        }
+
+        // Only the first two ever go first, so those should run different code.
+        pollers.shared_sort();
+        pollers.into_iter().map(|(_, _, host)| host).collect()
     }
 }
 
 impl Budget {
     fn new(run: &Run<'_>) -> Self {
         Self { first: run.world.record.calls.len(), calls: 0.into(), file_operations: 0.into() }
-    }
-
-    /// Returns whether the budget has lasted for this long.
-    fn wait(&self, run: &mut Run<'_>, time: u64) -> Result<bool, Halt> {
-        let is_spent = run.until(time, |run| self.is_spent(run))?;
-
-        if self.file_operations.get() > FILE_OPERATIONS_MAX {
-            let calls = &run.world.record.calls;
-            let last = calls.iter().rfind(|call| uses_storage(run, call));
-            let name = &run.system.program(last.expect("they were counted").from).name;
-            let why =
-                format!("{name} uses its files too often to wait for its work. Poll less often");
-            return Err(Halt::error(why));
-        }
-        Ok(!is_spent)
     }
 
     fn is_spent(&self, run: &Run<'_>) -> bool {

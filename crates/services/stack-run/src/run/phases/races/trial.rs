@@ -3,7 +3,7 @@
 mod schedules;
 
 use splitbrain_stack_model::config::Request;
-use splitbrain_stack_model::ids::ConnectionId;
+use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind};
 use splitbrain_stack_model::time::MS;
 
@@ -13,6 +13,7 @@ use super::driver::{Driver, User};
 use super::rewind;
 use crate::races::facts::{Fact, FactKind};
 use crate::races::plan::later_reads;
+use crate::races::step::Poll;
 use crate::races::trial::{A, B, Schedule, Trial};
 use crate::races::vary::varied;
 use crate::run::result::Halt;
@@ -207,15 +208,20 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
     }
 
     fn attribute_calls(&mut self) {
-        let Driver { run, activity, .. } = &*self.driver;
+        let Driver { run, activity, steps, .. } = &*self.driver;
+        let poll = steps[self.pair.steps[A]].background.as_ref().and_then(|it| it.poll.as_ref());
+
         for (id, call) in service_calls(run, self.first_call) {
             let side = self.trial.side_of(&run.world.record, id);
-            let instance =
-                run.system.program(call.from).hosts.iter().position(|it| *it == call.from);
+            let position = |hosts: &[HostId]| hosts.iter().position(|host| *host == call.from);
+            let instance = match poll {
+                Some(Poll::Storage { hosts, .. }) => position(hosts).map(|it| it.min(B)),
+                _ => position(&run.system.program(call.from).hosts).filter(|it| *it <= B),
+            };
             match self.pair.kind {
                 _ if !activity.is_work(call) && (call.parent.is_none() || side.is_none()) => {}
                 PairKind::Timers if side.is_some() => {}
-                PairKind::Timers => self.trial.calls.push((id, instance.filter(|it| *it <= B))),
+                PairKind::Timers => self.trial.calls.push((id, instance)),
                 _ => self.trial.calls.push((id, side)),
             }
         }

@@ -1,11 +1,14 @@
 //! Sends the two sides of a pair on each kind of schedule.
 
+use std::cell::Cell;
+
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::ids::{ConnectionId, FaultId, HostId, Side};
 use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::{OVER_A_SECOND, TrialRun};
+use crate::races::gaps::Gap;
 use crate::races::points::{Cut, Moment, Point};
 use crate::races::step::{Background, Poll};
 use crate::races::trial::{A, B, JobFate, RESUME_MINUTES, Schedule};
@@ -68,7 +71,7 @@ impl TrialRun<'_, '_, '_> {
                 .map(|it| (it, self.start(it)))
                 .into_iter()
                 .try_for_each(|(side, id)| self.finish(side, id)),
-            Schedule::Ticks(ref point) => self.run_timers(point.as_ref()),
+            Schedule::Ticks(first, ref point) => self.run_timers(first, point.as_ref()),
             Schedule::Lagging => self.lag(),
             Schedule::Redelivered(offset) => {
                 let (own, split) = (self.pair.steps[A], offset.unwrap_or(1));
@@ -151,16 +154,17 @@ impl TrialRun<'_, '_, '_> {
     }
 
     /// Catches every instance at the start of its tick, and then lets them go one by one.
-    fn run_timers(&mut self, point: Option<&Point>) -> Result<(), Halt> {
+    fn run_timers(&mut self, first: usize, point: Option<&Point>) -> Result<(), Halt> {
         let Some(work) = self.driver.steps[self.pair.steps[A]].background.clone() else {
             return Ok(());
         };
         let Some(poll) = &work.poll else { return Ok(()) };
-        let hosts = &self.driver.run.system.programs[poll.program()].hosts;
+        let mut hosts = poll.hosts(self.driver.run.system).to_vec();
+        hosts.rotate_left(first);
 
         match poll {
-            Poll::Call(kind) => self.hold_polls(hosts, kind, &work, point),
-            Poll::Storage(_) => self.pause_pollers(hosts, &work, point),
+            Poll::Call(kind) => self.hold_polls(&hosts, kind, &work, point),
+            Poll::Storage { call, .. } => self.pause_pollers(&hosts, call.as_deref(), &work, point),
         }
     }
 
@@ -202,6 +206,7 @@ impl TrialRun<'_, '_, '_> {
     fn pause_pollers(
         &mut self,
         hosts: &[HostId],
+        poll: Option<&str>,
         work: &Background,
         point: Option<&Point>,
     ) -> Result<(), Halt> {
@@ -222,12 +227,41 @@ impl TrialRun<'_, '_, '_> {
             run.advance(work.quiet)?;
         }
 
-        run.holds.traps.extend(point.map(|point| trap(point, Some(hosts[0]), Action::HoldOne)));
-        for &host in hosts {
+        // A worker that sleeps in several steps is still not due, so each gets a whole period.
+        run.holds.traps.extend(point.map(|point| trap(point, None, Action::HoldOne)));
+        let is_caught = |run: &Run<'_>| !run.holds.held.is_empty();
+        let (first_call, start) = (run.world.record.calls.len(), run.world.now());
+        let mut rivals = hosts.iter().copied();
+        while !is_caught(run)
+            && let Some(host) = rivals.next()
+        {
             run.world.resume(host);
+            activity.settle_until(run, work.quiet.max(HOLD_MAX), is_caught)?;
+        }
+
+        // A held commit locks all of SQLite, so the others cannot be given that long.
+        let held = run.holds.held.first().map(|(call, _)| &run.world.record.calls[*call]);
+        let is_locked = held.is_some_and(Call::is_sqlite_commit);
+        let begun = service_calls(run, first_call).find(|(_, call)| activity.is_work(call));
+        let was_due = begun.is_some_and(|(_, call)| call.sent <= start + HOLD_MAX);
+        let can_meet = is_caught(run) && (was_due || !is_locked);
+
+        // The hold ends soon after their polls, or it might outlast a claim on the job.
+        for host in rivals {
+            let unread = Cell::new(run.world.record.calls.len());
+            run.world.resume(host);
+            run.until(if is_locked { 0 } else { work.quiet }, |run| {
+                let new = service_calls(run, unread.replace(run.world.record.calls.len()));
+                let mut own = new.filter(|(_, call)| call.from == host);
+                own.any(|(_, call)| poll == Some(call.text.as_str()) || activity.is_work(call))
+            })?;
             activity.settle(run, work.pause.clamp(HOLD_MAX, SECOND))?;
         }
 
+        if point.is_some() && !can_meet {
+            let Driver { steps, totals, .. } = &mut *self.driver;
+            totals.gaps.note(Gap::MissedWorker, &steps[self.pair.steps[A]].name, false);
+        }
         self.release();
         self.finish(A, id)
     }
