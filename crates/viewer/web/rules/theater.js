@@ -6,6 +6,7 @@ import { Memory } from '../stage/memory.js';
 import { Player } from '../stage/player.js';
 import { screen } from '../stage/screen.js';
 import { animate } from '../stage/shell.js';
+import { FORMATS } from './formats.js';
 
 const REDUCED_MOTION = matchMedia('(prefers-reduced-motion: reduce)');
 /** A story plays faster if its steps would take longer than this on average, in milliseconds. */
@@ -125,9 +126,16 @@ export class Theater {
   /** What the reader's line was given, and what it made of that. @param {Decision} decision */
   #values({ inputs, result, panic }) {
     const { rule, story } = this;
+    const { say } = story.film.lesson;
+
     /** @type {(name: string, value: string, className?: string) => HTMLElement} */
-    const row = (name, value, className) =>
-      h('div', { className }, h('dt', null, name), h('dd', null, inWords(story.film, value)));
+    const row = (name, value, className) => {
+      const format = /^\d+$/.test(value) ? say(`format of ${name}`) : undefined;
+      const text = FORMATS.get(format)?.(Number(value)) ?? inWords(story.film, value);
+      const label = h('dt', null, say(`label ${name}`) ?? name);
+
+      return h('div', { className }, label, h('dd', { className: format }, text));
+    };
 
     const target = rule.blank.replace(/^let (mut )?|(:.*)? =$/g, '');
     return h(
