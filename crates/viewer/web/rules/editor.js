@@ -50,7 +50,8 @@ export class Editor {
 
   /** The names in scope, each with its type and its meaning. */
   names() {
-    const items = this.rule.inputs.map(([text, type, meaning]) =>
+    const offered = this.rule.inputs.filter(([, , meaning]) => meaning);
+    const items = offered.map(([text, type, meaning]) =>
       h(
         'li',
         null,
