@@ -10,6 +10,9 @@ const BLANK = '\0';
 /** Such a comment refers to the top of the node's file, which the reader doesn't see. */
 const RULE_NUMBER = / *\/\/ .*\brules? \d.*/g;
 
+/** A parameter list with one parameter on each line, which would fill a phone's screen. */
+const TALL_PARAMETERS = /(fn \w+\()\n\s*([^]*?),\n\s*\)/;
+
 /** Comments, strings, keywords and numbers, in the order of `CLASSES`. */
 const SYNTAX =
   /(\/\/.*|\/\*.*?\*\/)|("[^"]*")|\b(as|else|fn|for|if|in|let|match|mut|pub|return|while)\b|\b(\d[\d_]*|true|false)\b/g;
@@ -65,7 +68,13 @@ function linesOf({ code, name }) {
     if (typeof part === 'string') return part;
     return part.rule === name ? BLANK : '/* another rule */';
   };
-  const lines = code.map(textOf).join('').replace(RULE_NUMBER, '').trimEnd().split('\n');
+  const lines = code
+    .map(textOf)
+    .join('')
+    .replace(RULE_NUMBER, '')
+    .replace(TALL_PARAMETERS, (_, start, list) => `${start}${list.replace(/\n\s*/g, ' ')})`)
+    .trimEnd()
+    .split('\n');
 
   const indentation = lines[0].search(/\S/);
   return lines.map(line => line.slice(indentation));
