@@ -66,7 +66,8 @@ export function timeline({ film, width, args, memory }) {
             r: 3,
             dash: isGap ? [3, 3] : [],
           });
-          const label = [text, text.replace(/^(\w)\w* (\d+)$/, '$1$2')].find(
+          // The legend explains the colour, so a narrow span only needs its number.
+          const label = [text, text.replace(/^\w+ (\d+)$/, '$1')].find(
             it => textWidth(it) <= w - 2,
           );
           sheet.text('text', x(from) + w / 2, y + 14, label ?? '', { anchor: 'middle' });
