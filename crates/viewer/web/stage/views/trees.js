@@ -99,13 +99,14 @@ const beingCompared = (film, node, time) =>
 
 /**
  * The nodes as leaves of a binary tree, by the bits of their ids in a ring shape. A look-up has the
- * path to its key, and numbers for the nodes that it has asked.
+ * path to its key, and numbers for the nodes that it has asked. A third argument names a table of
+ * those nodes, which can tell apart IDs that differ only in bits that the ring leaves out.
  * @type {(setting: Setting) => Drawing}
  */
 export const prefixTree = setting => captioned(setting, centred(setting, 760, prefixes));
 
 /** @type {(setting: Setting) => Drawing} */
-function prefixes({ film, width, args: [name, stored] }) {
+function prefixes({ film, width, args: [name, stored, askedTable] }) {
   const parts = film.states.shape.get(name) ?? [],
     bottom = 30 + DEPTH * STEP;
   /** @type {(place: number) => string} */
@@ -118,6 +119,7 @@ function prefixes({ film, width, args: [name, stored] }) {
     .sort((a, b) => a.id.localeCompare(b.id));
   const pitch = (width - 16) / leaves.length,
     isTight = pitch < 34;
+  const hasValues = film.states.shape.has(stored);
   return {
     height: bottom + (isTight ? 92 : 72),
     draw(sheet, now) {
@@ -128,6 +130,13 @@ function prefixes({ film, width, args: [name, stored] }) {
         .sort((a, b) => parts[b].changed(now.event) - parts[a].changed(now.event));
       const key = seeker === undefined ? '' : bits(rings[seeker].target);
       const asked = seeker === undefined ? [] : rings[seeker].known.map(bits);
+      const table = film.states.shape.get(askedTable)?.[seeker]?.at(now.event);
+      const passedOver = film.findings
+        .filter(({ at }) => at <= now.time)
+        .flatMap(({ sentence }) => film.lesson.say(`passed over in ${sentence}`) ?? []);
+      // A search sorts its candidates again, so its order would hide a wrong ranking.
+      const hasOrder = passedOver.length === 0;
+
       /**
        * Draws the tree below a prefix, and returns its top.
        * @type {(prefix: string) => number[]}
@@ -174,7 +183,15 @@ function prefixes({ film, width, args: [name, stored] }) {
           ...look.style,
           ...(has && !look.isStill && { fill: 'green' }),
         });
-        if (asked.includes(id)) sheet.number(x, bottom - 17, asked.indexOf(id) + 1);
+        if (passedOver.includes(look.name)) {
+          sheet.disc('front', x, bottom, 9, { fill: 'bad-band', stroke: 'bad', width: 3 });
+        }
+
+        const turn =
+          table?.kind === 'table'
+            ? table.rows.findIndex(([peer]) => peer === `n${node + 1}`)
+            : asked.indexOf(id);
+        if (turn >= 0 && hasOrder) sheet.number(x, bottom - 17, turn + 1);
         pill(sheet, x, y, look.name, {
           fill: look.halo ? look.halo.fill : 'page',
           bold: node === seeker,
@@ -183,13 +200,16 @@ function prefixes({ film, width, args: [name, stored] }) {
         });
         now.places.push({ x: x - pitch / 2, y: bottom - 12, w: pitch, h: y - bottom + 22, node });
       });
-      sheet.text(
-        'text',
-        width / 2,
-        bottom + (isTight ? 72 : 52),
-        'green: has the value · ❶❷❸: lookup order',
-        { anchor: 'middle', fill: 'muted' },
-      );
+
+      const legend = [
+        hasValues && 'green: has the value',
+        hasOrder ? '❶❷❸: lookup order' : 'red: the better match, which was ranked lower',
+      ];
+      const text = legend.filter(Boolean).join(' · ');
+      sheet.text('text', width / 2, bottom + (isTight ? 72 : 52), text, {
+        anchor: 'middle',
+        fill: 'muted',
+      });
     },
   };
 }
