@@ -1,6 +1,7 @@
 /**
  * Consistent hashing: the arcs that each node owns, and the keys on them. The arguments are two
- * ring shapes, in which a node lists its points, and the hashes of the keys that it stores.
+ * ring shapes, in which a node lists its points, and the hashes of the keys that it stores. With
+ * `scale`, each quarter of a turn has a label.
  */
 import { plural } from '../../words.js';
 import { eventAt, nameOf } from '../film.js';
@@ -11,6 +12,9 @@ import { NARROW, arc, centred, pill, server, stack } from './marks.js';
 const TURN = 65536,
   R = 112,
   ROW = 34;
+const QUARTERS = [0, 0.25, 0.5, 0.75];
+/** The share of a turn on each side of a point that its server's name may cover. */
+const LABEL = 0.06;
 
 /** @type {(setting: Setting) => Drawing} */
 export const hashRing = setting => stack([people(setting), centred(setting, 660, drawing)], 0);
@@ -28,7 +32,7 @@ const placesOf = ({ states }, name, event) =>
     .sort((a, b) => a[0] - b[0]);
 
 /** @type {(setting: Setting) => Drawing} */
-function drawing({ film, width, args: [pointName, keyName] }) {
+function drawing({ film, width, args: [pointName, keyName, option] }) {
   const nodes = (film.states.shape.get(pointName) ?? []).flatMap((part, node) =>
     part.events.length ? [node] : [],
   );
@@ -69,6 +73,13 @@ function drawing({ film, width, args: [pointName, keyName] }) {
           });
         }
       });
+
+      const uncovered = QUARTERS.filter(at => points.every(([own]) => Math.abs(own - at) > LABEL));
+      for (const at of option === 'scale' ? uncovered : []) {
+        const style = { anchor: 'middle', fill: 'muted' };
+        sheet.text('back', ...point(at, at % 0.5 ? R + 28 : R + 20), `${at * 100}%`, style);
+      }
+
       let level = 0;
       const moved = keys.filter(([at, node], nth) => {
         level = nth && at - keys[nth - 1][0] < 0.024 ? (level + 1) % 3 : 0;
@@ -78,7 +89,7 @@ function drawing({ film, width, args: [pointName, keyName] }) {
         if (hasMoved) sheet.disc('front', ...place, 8, { stroke: 'ink', width: 1.5 });
         return hasMoved;
       });
-      const lines = ['● is a key', moved.length ? `${moved.length} of ${keys.length} moved` : ''];
+      const lines = ['each dot is a key', moved.length ? `${moved.length} of ${keys.length} moved` : ''];
       lines.forEach((text, nth) =>
         sheet.text('text', centre.x, centre.y - 8 + nth * 18, text, {
           anchor: 'middle',
