@@ -17,6 +17,8 @@ const LEFT = 50,
   LEGEND = 28;
 /** The milliseconds over which a legend takes its mean. */
 const RECENT = 3000;
+/** The same in a run that is no longer than that, where the mean would hide every change. */
+const RECENT_IF_SHORT = 500;
 
 /** A number in at most four characters. @type {(value: number) => string} */
 export function brief(value) {
@@ -41,7 +43,8 @@ const amount = (thousandths, unit) =>
  * @type {(chart: LoadChart, values: (number | null)[], ms: number) => number | null}
  */
 export function valueAt({ step, phases }, values, ms) {
-  const from = Math.max(ms - RECENT, phases.findLast(it => it.from < ms)?.from ?? 0);
+  const recent = values.length * step > RECENT ? RECENT : RECENT_IF_SHORT;
+  const from = Math.max(ms - recent, phases.findLast(it => it.from < ms)?.from ?? 0);
   const all = values.slice(Math.floor(from / step), Math.ceil(ms / step)).flatMap(it => it ?? []);
   return all.length ? all.reduce((a, b) => a + b, 0) / all.length : null;
 }

@@ -41,20 +41,34 @@ export function underLoad(setting, load) {
   const parts = arranged(film, meters(load, film), own);
   const [first, second, ...others] = load.chart.panels;
   const third = others.find(it => it.series[0]?.name === load.meters[0]?.name) ?? others[0];
-  const { words } = film.lesson;
-  const panels = [first, second, third]
-    .filter(Boolean)
-    .map(it => ({ ...it, title: words(it.title) }));
+  // Latency only counts the users who were served, so it looks fine while the others time out.
+  const timeouts = others.find(it => it.series[0]?.name === 'timed out');
+
+  const { words, say } = film.lesson;
+  const panels = [...new Set([first, timeouts ?? second, third])].filter(Boolean).map(panel => ({
+    ...panel,
+    title: words(panel.title),
+    series: panel.series.map(it => ({ ...it, name: say(`series ${it.name}`) ?? it.name })),
+  }));
   const bands = load.chart.bands.map(it => ({ ...it, name: words(it.name) })),
     marks = load.chart.marks.map(it => ({ ...it, name: words(it.name) }));
   const chart = loadChart({ ...load.chart, panels, bands, marks }, header.end / 1e6, width - left);
   const top = isWide ? 0 : parts.height;
+  const rejections = load.meters.find(({ name }) => name === 'refused');
   /** @type {Drawing['draw']} */
   const draw = (sheet, now) => {
     const { time } = now;
     traffic(sheet, load.chart, own, time / 1e6);
-    parts.draw(sheet, lowerBound(load.rows, load.rows.length - 1, time));
-    parts.nodes.forEach((place, node) => marked(sheet, film, place, node, now));
+
+    const row = lowerBound(load.rows, load.rows.length - 1, time);
+    parts.draw(sheet, row);
+    parts.nodes.forEach((place, node) => {
+      marked(sheet, film, place, node, now);
+      if (rejections?.values[node][row]) {
+        sheet.disc('front', place.x, place.y, place.r + 2, { stroke: 'bad', width: 4 });
+      }
+    });
+
     chart.draw(sheet, left, top, time / 1e6);
   };
   const height = Math.max(parts.height, top + chart.height);
