@@ -1,6 +1,7 @@
 /**
  * A row for each node, with its log, its timer and its votes: what a leader and its followers have,
- * one below the other. Messages travel on the left.
+ * one below the other. Messages travel on the left. The argument `ballot` is for a single decision:
+ * it names the voters, leaves out the terms, and gives the spare room to the messages.
  */
 import { fitted, textWidth } from '../../text.js';
 import { firstWord, flying, linesOf, progress, timers } from '../film.js';
@@ -36,7 +37,8 @@ function table(setting) {
   const [log, votes] = [named('log'), named('votes')];
   const timer = args.find(it => it.startsWith('timer '))?.slice(6);
   const canCut = args.includes('links') && !film.lesson.isReadOnly;
-  const wires = width < NARROW ? WIRES - 10 : 2 * WIRES,
+  const isBallot = args.includes('ballot');
+  const wires = width < NARROW && !isBallot ? WIRES - 10 : 2 * WIRES,
     left = wires + NAME + 8;
   const epoch = args.find(it => ['term', 'view'].includes(it)) ?? 'term';
   const others = args.filter(it => it !== epoch),
@@ -78,12 +80,13 @@ function table(setting) {
         });
         if (side) sheet.text('text', left, top - 3, fitted(number, side, 13), { size: 13 });
         const own = logs[nth];
-        if (own) entries(sheet, film, own, shown, top, epoch);
+        if (own) entries(sheet, film, own, shown, top, isBallot ? '' : epoch);
         if (own && !hasValues)
           replaced(sheet, film, [shape.get(log ?? '')?.[node].at(now.since), own], shown, top);
         if (timer && !look.isStill)
           countdown(sheet, film, node, now, timer, [begin, top - 9, width - begin - 2]);
-        const said = [...linesOf(film, node, now.event, others), tally(film, node, now, votes)];
+        const support = (isBallot ? voters : tally)(film, node, now, votes);
+        const said = [...linesOf(film, node, now.event, others), support];
         const text = fitted(said.filter(Boolean).join(' · '), width - begin);
         sheet.text('text', begin, top + (log ? 30 : timer ? 12 : 0), text, {
           fill: look.isStill ? 'muted' : 'ink',
@@ -185,6 +188,10 @@ function entries(sheet, film, log, { left, first, count, size }, y, epoch) {
     });
     const middle = x + size / 2 - 1.5,
       whole = `${epoch} ${term}`;
+    if (!epoch) {
+      sheet.text('text', middle, y + 1, words, { bold: true, anchor: 'middle' });
+      continue;
+    }
     sheet.text('text', middle, y + (words ? -7 : 1), size > 54 ? whole : `${term}`, {
       bold: true,
       anchor: 'middle',
@@ -255,4 +262,12 @@ function tally({ states }, node, { event }, name) {
   if (shape?.kind !== 'votes') return '';
   const missing = Math.max(0, states.nodes - shape.voters.length);
   return `${'●'.repeat(shape.voters.length)}${'○'.repeat(missing)} ${name}`;
+}
+
+/** @type {typeof tally} */
+function voters({ states, lesson }, node, { event }, name) {
+  const shape = states.shape.get(name ?? '')?.[node].at(event);
+  if (shape?.kind !== 'votes' || shape.voters.length === 0) return '';
+
+  return `votes: ${lesson.words(shape.voters.join(', '))}`;
 }
