@@ -94,6 +94,13 @@ test("a clock that ignores what it receives is drawn in the time lesson's chat",
     /Paris had seen “Lunch\?” when it posted “Sure!”\. Both are stamped 1/,
   );
   assert.doesNotMatch(await words(), /\b[nc]\d+\b/);
+  assert.match(await words(), /are readings of your node's clock\./);
+
+  const glossary = await text('.glossary');
+  for (const [index, city] of ['Paris', 'Tokyo', 'Lima', 'Oslo', 'Cairo'].entries()) {
+    assert.equal(glossary.includes(`n${index + 1} is ${city}`), (await words()).includes(city));
+  }
+  assert.match(glossary, /Names such as c\d+ are the clients/);
 
   const all = await labels();
   const top = wanted => all.find(it => it.text === wanted).y;

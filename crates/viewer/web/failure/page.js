@@ -60,7 +60,7 @@ function links({ lesson, address }) {
     { 'aria-label': 'More about this run' },
     h('a', { href: address }, `Lesson: ${lesson}`),
     h('a', { href: diagram }, 'Full diagram'),
-    h('a', { href: `/stage.html#piece=run/${run}` }, 'Rerun with your current code'),
+    h('a', { href: `/stage.html#piece=run/${run}` }, 'Try your code in the playground'),
   );
 }
 
@@ -107,16 +107,20 @@ function original(film) {
   const { shapes } = scenery(film, WIDTH).draw(header.end);
   const drawn = shapes.map(shape => ('text' in shape ? shape.text : '')).join(' ');
 
-  const mentioned = new Set(finding?.sentence.match(/\b[cn]\d+\b/g));
-  const renamed = [...mentioned]
-    .filter(id => lesson.words(id) !== id && drawn.includes(lesson.words(id)))
-    .map(id => `${id} is ${lesson.words(id)}`);
+  // The terminal's timeline has more servers and clients than its finding mentions.
+  const ids = film.run.trace.lanes.map(lane => lane.name).filter(name => /^[cn]\d+$/.test(name));
+  const renamed = ids.filter(id => lesson.words(id) !== id && drawn.includes(lesson.words(id)));
+  const pairs = renamed.map(id => `${id} is ${lesson.words(id)}`);
+
+  const mentioned = finding?.sentence.match(/\bc\d+\b/g) ?? [];
+  const client = [...mentioned, ...ids].find(id => id.startsWith('c') && !renamed.includes(id));
 
   return h(
     'p',
     { className: 'glossary' },
     `The terminal reports ${visible(`${finding?.id}: ${finding?.sentence}`, 600)}.`,
-    renamed.length > 0 && ` Here, ${renamed.join(', ')}.`,
+    pairs.length > 0 && ` Here, ${pairs.join(', ')}.`,
+    client && ` Names such as ${client} are the clients that send the test's requests.`,
   );
 }
 

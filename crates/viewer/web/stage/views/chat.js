@@ -1,7 +1,7 @@
 /**
  * A film of the chat workload, in the picture of the lesson on time. Each server is a column: its
  * events run downwards, each with the node's own clock, and end in its chat window. An argument is
- * the name of the clock to show, `numbers` to add the message number behind each word, or `tall`.
+ * the name of the clock to show, `numbers` to explain the numbers and words in it, or `tall`.
  */
 import { fitted, textWidth, wrapped } from '../../text.js';
 import { eventAt, flying, isGone, nameOf, progress } from '../film.js';
@@ -74,8 +74,8 @@ function columns({ film, width, args, isWhole }) {
   const caption = harm => (harm ? wrapped(`✗ ${harm.text}`, width - 8, 13) : []);
   const lines = Math.max(0, ...chat.events.map(({ id }) => caption(harmAt(chat, id)).length));
 
-  const numbers = chat.posts.map(post => `“${post.text}” is message ${post.number}.`).join(' ');
-  const legend = args.includes('numbers') && numbers ? wrapped(numbers, width - 8, 13) : [];
+  const notes = args.includes('numbers') ? legendOf(chat) : [];
+  const legend = notes.flatMap(note => wrapped(note, width - 8, 13));
 
   return {
     height: bottom + (lines + legend.length) * CAPTION_LINE + 8,
@@ -92,6 +92,18 @@ function columns({ film, width, args, isWhole }) {
       drawLines(sheet, legend, [width / 2, bottom + 16 + lines * CAPTION_LINE], 'muted');
     },
   };
+}
+
+/**
+ * Connects the picture with the learner's code and with the terminal.
+ * @type {(chat: Conversation) => string[]}
+ */
+function legendOf({ posts, wallClock }) {
+  const clock = wallClock ? 'wall clock, in milliseconds' : 'clock';
+  const readings = `The numbers on posts and in bubbles are readings of your node's ${clock}.`;
+  const messages = posts.map(post => `“${post.text}” is message ${post.number}.`).join(' ');
+
+  return [posts.some(post => post.stamp) ? readings : '', messages].filter(Boolean);
 }
 
 /** @type {(sheet: Sheet, lines: string[], at: number[], fill: string) => void} */
