@@ -76,8 +76,8 @@ function drawing({ film, width, args: [pointName, keyName, option] }) {
 
       const uncovered = QUARTERS.filter(at => points.every(([own]) => Math.abs(own - at) > LABEL));
       for (const at of option === 'scale' ? uncovered : []) {
-        const style = { anchor: 'middle', fill: 'muted' };
-        sheet.text('back', ...point(at, at % 0.5 ? R + 28 : R + 20), `${at * 100}%`, style);
+        const place = point(at, at % 0.5 ? R + 28 : R + 20);
+        sheet.text('back', ...place, `${at * 100}%`, { anchor: 'middle', fill: 'muted' });
       }
 
       let level = 0;
