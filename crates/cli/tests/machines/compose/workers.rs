@@ -113,18 +113,19 @@ fn frequent_polls_do_not_hide_a_slow_timer() {
 #[test]
 fn a_wait_that_too_many_polls_cut_short_is_inconclusive() {
     let reads = "read line < state; ".repeat(50);
-    let work = format!("echo on > state; while sleep 0.1; do {reads} done");
+    let work =
+        format!("echo on > state; for _ in $(seq 230); do sleep 0.1; {reads} done; sleep 9999");
 
     with_workers("restless", "data", ORDER, &work).run(RACES, 2, &["worker", "too often"]);
 }
 
 #[test]
 fn too_many_polls_do_not_hide_a_race_between_requests() {
-    let number = "n=$(cat invoices.csv | wc -l); echo $n,$QUERY_STRING >> invoices.csv";
+    let count = "read n < count; echo $((n + 1)) > count";
     let burst = "for _ in $(seq 10100); do read line < state; done";
-    let work = format!("echo on > state; sleep 5; {burst}; sleep 9999");
+    let work = format!("echo 0 | tee state > count; sleep 5; {burst}; sleep 9999");
 
-    with_workers("restless-race", "data", number, &work).run(RACES, 1, &["RACE-DATA"]);
+    with_workers("restless-race", "data", count, &work).run(RACES, 1, &["RACE-DATA"]);
 }
 
 #[test]
@@ -164,10 +165,16 @@ fn workers_of_two_services_meet_whichever_fails_to_claim() {
 
 #[test]
 fn workers_may_record_which_of_them_has_done_each_job() {
-    let order = "for n in 1 2; do echo $QUERY_STRING > $$.part && mv $$.part new/$$-$n; done";
+    let two_jobs = "for n in 1 2; do echo $QUERY_STRING > $$.part && mv $$.part new/$$-$n; done";
     let ship = format!("{CLAIM} && {}", SHIP.replace("echo $id", "echo $id $HOSTNAME"));
 
-    with_workers("signed", "data", order, &poll("5", "new/*", &ship)).run(RACES, 0, &["passed"]);
+    for (name, order, seconds) in [("signed", ORDER, "1"), ("signed-batch", two_jobs, "5")] {
+        with_workers(name, "data", order, &poll(seconds, "new/*", &ship)).run(
+            RACES,
+            0,
+            &["passed"],
+        );
+    }
 }
 
 #[test]

@@ -184,8 +184,9 @@ impl References {
         let twins = self.trials.iter().enumerate().filter_map(|(position, (schedule, trial))| {
             // It makes no difference which worker has done a job, even if it records its name.
             let (_, first) = self.trials[..position].iter().find(|(other, earlier)| {
-                other == schedule
-                    || self.kind == PairKind::Timers && has_same_fields(earlier, trial)
+                let are_ticks =
+                    matches!((other, schedule), (Schedule::Ticks(..), Schedule::Ticks(..)));
+                other == schedule || are_ticks && has_same_fields(earlier, trial)
             })?;
             Some([&first.facts[..], &trial.facts])
         });
@@ -193,7 +194,7 @@ impl References {
     }
 
     fn is_serial(&self, schedule: &Schedule) -> bool {
-        !matches!(schedule, Schedule::Only(_))
+        !matches!(schedule, Schedule::Only(_) | Schedule::Ticks(..))
             || Schedule::references(&self.kind).contains(schedule)
     }
 

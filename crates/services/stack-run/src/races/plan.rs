@@ -106,11 +106,8 @@ pub(crate) fn fingerprint(system: &System, steps: &[Step], pair: &Pair) -> u64 {
 fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind> {
     let step = &steps[position];
     let mut kinds = vec![PairKind::Twice, PairKind::Users];
-    if let Some(background) = &step.background {
-        let has_rivals = background.poll.as_ref().is_some_and(|poll| poll.hosts(system).len() > 1);
-        kinds.extend(has_rivals.then_some(PairKind::Timers));
-        kinds.push(PairKind::Background);
-    }
+    kinds.extend(step.has_rivals(system).then_some(PairKind::Timers));
+    kinds.extend(step.background.is_some().then_some(PairKind::Background));
     for (field, is_list) in vary::fields(&step.request) {
         kinds.push(if is_list { PairKind::Reversed(field) } else { PairKind::Varied(field) });
     }

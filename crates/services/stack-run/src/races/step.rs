@@ -96,6 +96,12 @@ impl Poll {
 }
 
 impl Step {
+    /// Whether several workers poll for its background work.
+    pub(crate) fn has_rivals(&self, system: &System) -> bool {
+        let poll = self.background.as_ref().and_then(|work| work.poll.as_ref());
+        poll.is_some_and(|poll| poll.hosts(system).len() > 1)
+    }
+
     pub(crate) fn expects_rejection(&self) -> bool {
         self.request.expected.iter().min().is_some_and(|it| *it >= 400)
     }

@@ -354,7 +354,7 @@ impl PairTest {
         let is_confirmation = driver.run.recipe.races != RaceRun::AllPairs;
         let digest =
             is_confirmation.then(|| driver.run.world.record.digest_so_far(driver.run.system));
-        for reference in self.further_references(schedule, trial) {
+        for reference in self.further_references(driver, schedule, trial) {
             if self.difference(trial).is_some() && !self.is_remembered {
                 driver.run.advance(OVER_A_SECOND)?;
                 self.add_reference(driver, &reference)?;
@@ -445,7 +445,12 @@ impl PairTest {
         }
     }
 
-    fn further_references(&self, schedule: &Schedule, trial: &Trial) -> Vec<Schedule> {
+    fn further_references(
+        &self,
+        driver: &Driver<'_, '_>,
+        schedule: &Schedule,
+        trial: &Trial,
+    ) -> Vec<Schedule> {
         let count = |schedule: &Schedule| {
             self.references.trials.iter().filter(|it| it.0 == *schedule).count()
         };
@@ -462,6 +467,12 @@ impl PairTest {
                 all.push(Schedule::Slow(*side, point.clone()));
             }
             all.extend([A, B].map(Schedule::Spaced).into_iter().filter(|it| count(it) == 0));
+        }
+
+        // These show which fields only depend on the worker that gets the job.
+        if self.pair.steps.iter().any(|step| driver.steps[*step].has_rivals(driver.run.system)) {
+            let ticks = Schedule::references(&PairKind::Timers);
+            all.extend(ticks.into_iter().filter(|it| count(it) == 0));
         }
         all
     }

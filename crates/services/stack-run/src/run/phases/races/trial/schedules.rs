@@ -71,7 +71,7 @@ impl TrialRun<'_, '_, '_> {
                 .map(|it| (it, self.start(it)))
                 .into_iter()
                 .try_for_each(|(side, id)| self.finish(side, id)),
-            Schedule::Ticks(first, ref point) => self.run_timers(first, point.as_ref()),
+            Schedule::Ticks(first, ref point) => self.run_jobs(first, point.as_ref()),
             Schedule::Lagging => self.lag(),
             Schedule::Redelivered(offset) => {
                 let (own, split) = (self.pair.steps[A], offset.unwrap_or(1));
@@ -153,30 +153,46 @@ impl TrialRun<'_, '_, '_> {
         self.finish(A, id)
     }
 
-    /// Catches every instance at the start of its tick, and then lets them go one by one.
-    fn run_timers(&mut self, first: usize, point: Option<&Point>) -> Result<(), Halt> {
-        let Some(work) = self.driver.steps[self.pair.steps[A]].background.clone() else {
+    /// Runs the background work of each different request, starting with the same worker.
+    fn run_jobs(&mut self, first: usize, point: Option<&Point>) -> Result<(), Halt> {
+        self.run_timers(A, first, point)?;
+        if self.pair.steps[A] == self.pair.steps[B] {
             return Ok(());
+        }
+
+        self.release();
+        self.driver.settle(&[self.pair.steps[A]])?;
+        self.hand_over();
+        self.run_timers(B, first, None)
+    }
+
+    /// Catches every instance at the start of its tick, and then lets them go one by one.
+    fn run_timers(&mut self, side: usize, first: usize, point: Option<&Point>) -> Result<(), Halt> {
+        let work = self.driver.steps[self.pair.steps[side]].background.clone();
+        let Some(work @ Background { poll: Some(poll), .. }) = &work else {
+            return self.send(side);
         };
-        let Some(poll) = &work.poll else { return Ok(()) };
         let mut hosts = poll.hosts(self.driver.run.system).to_vec();
         hosts.rotate_left(first);
 
         match poll {
-            Poll::Call(kind) => self.hold_polls(&hosts, kind, &work, point),
-            Poll::Storage { call, .. } => self.pause_pollers(&hosts, call.as_deref(), &work, point),
+            Poll::Call(kind) => self.hold_polls(side, &hosts, kind, work, point),
+            Poll::Storage { call, .. } => {
+                self.pause_pollers(side, &hosts, call.as_deref(), work, point)
+            }
         }
     }
 
     fn hold_polls(
         &mut self,
+        side: usize,
         hosts: &[HostId],
         poll: &CallKind,
         work: &Background,
         point: Option<&Point>,
     ) -> Result<(), Halt> {
-        let id = self.start(A);
-        self.finish(A, id)?;
+        let id = self.start(side);
+        self.finish(side, id)?;
         let (Driver { run, activity, .. }, pause) = (&mut *self.driver, work.pause.min(SECOND));
         let held_by = |run: &Run<'_>, host| {
             Vec::from_iter(
@@ -205,6 +221,7 @@ impl TrialRun<'_, '_, '_> {
     /// call would make even the reference race. Instead, all are paused until their poll is due.
     fn pause_pollers(
         &mut self,
+        side: usize,
         hosts: &[HostId],
         poll: Option<&str>,
         work: &Background,
@@ -218,7 +235,7 @@ impl TrialRun<'_, '_, '_> {
         }
 
         // If there is no response, the request itself is waiting for a worker.
-        let (id, patience) = (self.start(A), self.patience(A));
+        let (id, patience) = (self.start(side), self.patience(side));
         let Driver { run, activity, .. } = &mut *self.driver;
         if run.until(patience, |run| has_response(run, id))? {
             for host in servers {
@@ -263,7 +280,7 @@ impl TrialRun<'_, '_, '_> {
             totals.gaps.note(Gap::MissedWorker, &steps[self.pair.steps[A]].name, false);
         }
         self.release();
-        self.finish(A, id)
+        self.finish(side, id)
     }
 
     fn lag(&mut self) -> Result<(), Halt> {
