@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 32] = [
+const QUEUED: [(&str, Steps, &str); 33] = [
     (
         "stack",
         steps::stack,
@@ -64,9 +64,9 @@ const QUEUED: [(&str, Steps, &str); 32] = [
     (
         "commands",
         steps::commands,
-        "crates/build/builder/ crates/cli/ crates/teaching/sandbox/ crates/teaching/course/ crates/simulator/runner/ \
-         crates/teaching/rules/",
+        "crates/build/builder/ crates/cli/ crates/teaching/sandbox/ crates/teaching/course/ crates/simulator/runner/",
     ),
+    ("rules", steps::rules, "crates/teaching/rules/"),
     (
         "http-proxy",
         steps::http_proxy,

@@ -157,6 +157,12 @@ pub(super) fn commands<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     tests(tree, "commands", &format!("not {HTTP_PROXY}"), &[])
 }
 
+/// In a build of the whole workspace, this crate's `syn` would make Cargo compile everything again.
+pub(super) fn rules<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    let tests = tree.cargo(&["test", "--package=splitbrain-rules", "--test=rules"]);
+    vec![Step::run("tests", tests, SEED)]
+}
+
 pub(super) fn http_proxy<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     let oha = tree.program("bash", &[".ci/install", "oha"]);
     let mut steps = vec![Step::run("oha", oha, "Install oha and add it to PATH.")];

@@ -10,8 +10,8 @@ use crate::tree::Tree;
 
 /// The names of the test programs that `cargo test` leaves out. The CI job with the same
 /// name runs them.
-pub(crate) const SLOW_TESTS: [&str; 7] =
-    ["commands", "course", "levels", "machines", "searches", "servers", "stored"];
+pub(crate) const SLOW_TESTS: [&str; 8] =
+    ["commands", "course", "levels", "machines", "rules", "searches", "servers", "stored"];
 
 /// This package would make `cargo test` compile hyper and Tokio, so the `http-proxy` job runs its
 /// unit tests instead.

@@ -74,7 +74,9 @@ pub(super) fn searchable(chapter: &Chapter) -> String {
         is_answer |= block.contains("<summary>Answer</summary>");
         let is_kept = !is_answer
             && !block.starts_with(CASE_FALLBACK)
-            && ![PREDICT, BREAK, WRITE, IDEAS, BACKLINK, "!["].iter().any(|it| block.starts_with(it));
+            && ![PREDICT, BREAK, WRITE, IDEAS, BACKLINK, "!["]
+                .iter()
+                .any(|it| block.starts_with(it));
         is_answer &= !block.contains("</details>");
         is_kept
     };

@@ -177,6 +177,11 @@ impl Checker<'_> {
     }
 
     fn path_pattern(&mut self, path: &str, ty: &Ty, place: &Place) -> Result<Pattern> {
+        if self.scope.inputs.iter().any(|input| input.text == path) && path.contains("::") {
+            let message = format!("a pattern cannot name `{path}` here; compare with `== {path}`");
+            return Err(Error::unsupported(place.clone(), message));
+        }
+
         let (value, found) = self.constant(path, place)?;
 
         if found.is_int() && ty.references() > 0 {

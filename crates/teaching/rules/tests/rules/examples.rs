@@ -1,7 +1,7 @@
 //! What a reader may type, and what they get back.
 
 use splitbrain_rules::ErrorKind::{self, Invalid, Unsupported};
-use splitbrain_rules::{Type, Value};
+use splitbrain_rules::{Input, Rule, Scope, Type, Value};
 
 use crate::differential::compare;
 use crate::function::{NodeId, compile, evaluate};
@@ -189,12 +189,12 @@ fn rustc_agrees_with_the_examples() {
 
 #[test]
 fn a_panic_points_at_its_expression() {
-    let scope = splitbrain_rules::Scope {
-        inputs: vec![splitbrain_rules::Input { text: "n".into(), ty: "u8".parse().unwrap() }],
+    let scope = Scope {
+        inputs: vec![Input { text: "n".into(), ty: "u8".parse().unwrap() }],
         gives: Type::Bool,
         other_words: Vec::new(),
     };
-    let rule = splitbrain_rules::Rule::compile("1 < n * 2", &scope).unwrap();
+    let rule = Rule::compile("1 < n * 2", &scope).unwrap();
 
     assert_eq!(rule.evaluate(&[Value::Int(127)]), Ok(Value::Bool(true)));
     assert_eq!(rule.evaluate(&[Value::Int(128)]).unwrap_err().place, 4..9);
@@ -206,13 +206,24 @@ fn a_panic_points_at_its_expression() {
 
 #[test]
 fn the_start_of_an_input_suggests_all_of_it() {
-    let input =
-        splitbrain_rules::Input { text: "self.answers.len()".into(), ty: "usize".parse().unwrap() };
-    let scope =
-        splitbrain_rules::Scope { inputs: vec![input], gives: Type::Bool, other_words: Vec::new() };
-    let error = splitbrain_rules::Rule::compile("self.answers.length > 1", &scope).unwrap_err();
+    let input = Input { text: "self.answers.len()".into(), ty: "usize".parse().unwrap() };
+    let scope = Scope { inputs: vec![input], gives: Type::Bool, other_words: Vec::new() };
+    let error = Rule::compile("self.answers.length > 1", &scope).unwrap_err();
 
     assert!(error.message.contains("did you mean `self.answers.len()`?"), "{error}");
+}
+
+#[test]
+fn a_constant_that_is_on_offer_can_only_be_compared() {
+    let input = |text: &str| Input { text: text.into(), ty: Type::Opaque("State".into()) };
+    let inputs = vec![input("state"), input("State::Dead")];
+    let scope = Scope { inputs, gives: Type::Bool, other_words: vec!["State".into()] };
+
+    let error = Rule::compile("matches!(state, State::Dead)", &scope).unwrap_err();
+
+    assert_eq!(error.kind, Unsupported);
+    assert!(error.message.ends_with("`== State::Dead`"), "{error}");
+    assert!(Rule::compile("state == State::Dead", &scope).is_ok());
 }
 
 #[test]
