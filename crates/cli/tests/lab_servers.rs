@@ -111,18 +111,22 @@ fn an_export_of_the_first_stage_is_a_working_project() {
     let export = Lab(lab.0.with_file_name("exported-store"));
     _ = fs::remove_dir_all(&export.0);
     lab.says("adopt storage", 0, "");
-    // Without the slow WebAssembly build, the demo falls back to recorded runs.
     let mut command = lab.command("report --export ../exported-store");
-    let output = command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", "--skip").output();
+    let output = command.output();
     assert!(output.as_ref().unwrap().status.success(), "{output:?}");
-    assert!(export.read("splitbrain/report/index.html").contains("power fails during a write"));
+    let page = export.read("splitbrain/report/index.html");
+    assert!(page.contains("power fails during a write"));
+    assert!(page.contains("\"module\":\"AGFzbQ"), "the demo has no WebAssembly: {output:?}");
     assert!(!export.read("README.md").contains("What I implemented"), "the log was adopted");
     let sources = fs::read_dir(export.0.join("src")).unwrap();
     assert_eq!(sources.count(), 3, "main.rs, log.rs and unit_tests.rs");
     export.says("verify .", 0, "This excludes provided/");
 
     export.write("src/mine.rs", "// Written in the export.");
+    // If the WebAssembly build fails, the demo falls back to recorded runs.
+    command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", "--fail");
     assert!(command.output().unwrap().status.success());
+    assert!(export.read("splitbrain/report/index.html").contains("\"films\":["));
     assert_eq!(export.read(".splitbrain/previous/1/src/mine.rs"), "// Written in the export.");
     assert!(!export.0.join("src/mine.rs").exists());
 

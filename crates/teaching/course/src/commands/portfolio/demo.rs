@@ -85,16 +85,7 @@ fn module(lab: &Lab, store: &Snapshot, name: &str, folder: &Path) -> Result<Vec<
         .and_then(|(types, _)| types.split_once(','))
         .context("could not find the node type in main.rs")?
         .1;
-    let source = |name: &str| {
-        splitbrain_sources::text(&format!("crates/viewer/engine/{name}"))
-            .context("an embedded source file is missing")
-    };
-    let buffer = format!("mod buffer {{\n{}}}", source("buffer.rs")?);
-    let engine = source("lib.rs")?.replace("mod buffer;", &buffer);
-    let root = format!(
-        "{main}\nmod engine {{\n{engine}}}\n\n#[unsafe(no_mangle)]\nextern \"C\" fn play() -> bool {{\n    \
-         engine::play(&[({name:?}, \"\", 0)], |name, _| Ok(splitbrain::store::staged::<{node}>(name)))\n}}\n"
-    );
+    let root = format!("{main}\n{}", entry_point(name, node)?);
     paths::write(&package.join("src/main.rs"), root)?;
     let sources = std::path::absolute(lab.root.join(paths::LIBRARY))?;
     paths::write(&package.join(manifest::FILE), manifest::of_module(&store.manifest, &sources))?;
@@ -107,6 +98,26 @@ fn module(lab: &Lab, store: &Snapshot, name: &str, folder: &Path) -> Result<Vec<
     let said = last_lines(&String::from_utf8_lossy(&output.stderr), 8);
     ensure!(output.status.success(), "failed to compile the store for the browser:\n{said}");
     Ok(fs::read(folder.join(format!("target/{TARGET}/release/module.wasm")))?)
+}
+
+/// The functions that the page calls, for a store with this name and node type.
+fn entry_point(name: &str, node: &str) -> Result<String> {
+    let buffer = splitbrain_sources::text("crates/viewer/engine/buffer.rs");
+    let buffer = buffer.context("an embedded source file is missing")?;
+
+    Ok(format!(
+        "mod page_buffer {{
+{buffer}}}
+
+#[unsafe(no_mangle)]
+extern \"C\" fn play() -> bool {{
+    let program = splitbrain::store::staged::<{node}>({name:?});
+    page_buffer::respond(|order| {{
+        splitbrain_runner::stage::film(&program, &order.to_string()).map_err(|why| why.to_string())
+    }})
+}}
+"
+    ))
 }
 
 /// The page of a portfolio, with the demo before its second section.
