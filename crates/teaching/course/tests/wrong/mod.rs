@@ -39,6 +39,8 @@ const UNNOTICED_MAX: usize = 2;
 /// The reason why a program misses *proven* if it cannot be explored, because it reads a clock or
 /// chooses among too many numbers.
 const UNEXPLORED: &str = "unexplored";
+/// What costs the first medal if too few operations succeeded to check them.
+const INCONCLUSIVE: &str = "inconclusive";
 /// The reason if its liars have nothing false to say.
 const HONEST: &str = "no-lies";
 /// The finding of a scripted scenario.
@@ -76,7 +78,11 @@ fn unnoticed(exercise: &str) -> BTreeMap<String, String> {
 /// The first medal that the program did not win, and the finding or limit that cost it.
 fn missed(graded: &Graded) -> Option<(Medal, String)> {
     let medal = Medal::ALL.into_iter().find(|medal| graded.standing(*medal) != Standing::Won)?;
-    let other = if graded.lacks_lies { HONEST } else { UNEXPLORED };
+    let other = match medal {
+        Medal::Correct => INCONCLUSIVE,
+        _ if graded.lacks_lies => HONEST,
+        _ => UNEXPLORED,
+    };
     Some((medal, graded.problem().unwrap_or_else(|| other.into())))
 }
 
