@@ -103,7 +103,8 @@ describe('chromium', () => {
 
         assert.match(await card.submit(wrong[0]), /^✗ Your rule lost\. \S/, name);
         const values = `${card.part('.decision[aria-current]')}.querySelectorAll('dd').length`;
-        assert.equal(await page.run(values), inputs.length + 1, name);
+        const variables = inputs.filter(([text]) => !text.includes('::'));
+        assert.equal(await page.run(values), variables.length + 1, name);
         cards.push(card);
       }
       assert.deepEqual(await violations(page), []);

@@ -142,7 +142,7 @@ export class Theater {
       'dl',
       null,
       rule.inputs.flatMap(([text], index) => (CONSTANT.test(text) ? [] : row(text, inputs[index]))),
-      panic ? row(target, 'panics', 'result') : row(target, result ?? '', 'result'),
+      panic ? row(target, '(panic)', 'result') : row(target, result ?? '', 'result'),
     );
   }
 }
