@@ -39,7 +39,10 @@ async function beginTask(lesson, name) {
 
 for (const [width, height, isDark] of [[1280, 800, false], [390, 844, true]]) {
   test(`a switch unfolds the lines of its patch, at ${width}x${height}`, async () => {
-    const changes = changesIn('course/balancer/bugs/round-robin.patch');
+    // The reader writes one of these lines further down the page.
+    const concealed = '$1/* a rule that you write in the guide */;';
+    const changes = changesIn('course/balancer/bugs/round-robin.patch')
+      .map(line => line.replace(/^(-let prefers_a = ).*/, concealed));
     await page.size(width, height);
     await page.dark(isDark);
 
