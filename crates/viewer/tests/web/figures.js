@@ -207,7 +207,7 @@ test('any run can be drawn in each view that fits it', async () => {
 });
 
 /** The simulated figures. Call `load` first, unless the page is the playground. */
-const STAGES = `document.querySelectorAll('.stage:not(.recorded)')`;
+const STAGES = `document.querySelectorAll('.stage:not(.recorded, .rule)')`;
 const STAGE = nth => `${STAGES}[${nth}]`;
 
 const violations = () => axeViolations(page);
