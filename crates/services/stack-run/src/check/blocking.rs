@@ -129,7 +129,8 @@ impl Transaction<'_> {
     fn cause(&self, record: &Record, others: &[Self], time: u64) -> (CallId, Option<CallId>) {
         let calls = self.calls.iter().map(|id| (*id, &record.calls[*id]));
         let waiting = calls.clone().find_map(|(id, call)| {
-            let end = call.ended.unwrap_or(record.now);
+            // A query cannot have queued behind a wait that was already over.
+            let end = Some(call.ended.unwrap_or(record.now)).filter(|end| *end > time)?;
             let slow = others.iter().filter(|_| end > call.sent + 2 * TOLERANCE);
             let holders = slow.filter(|it| {
                 let is_released = it.end.abs_diff(end) <= TOLERANCE;
@@ -184,6 +185,20 @@ mod tests {
         ] {
             let calls = format!("migrate-v2 db ALTER t: @500 +1500 ok; app {query}");
             assert_eq!(count_blocked(&calls), expected, "{query}");
+        }
+    }
+
+    #[test]
+    fn a_wait_for_a_lock_is_only_blamed_if_a_query_arrived_before_it_ended() {
+        let system = system("deploy.v2.migrate = 'x {db}'");
+        let migration = "worker-1 db SELECT t: +1000 ok; migrate-v2 db LOCK t: @500 +500 ok; \
+                         migrate-v2 db COMMIT: @2990 ok";
+
+        for (query, is_blamed) in [("@900 +2100", true), ("@2000 +1000", false)] {
+            let calls = format!("{migration}; app db SELECT t: {query} ok");
+            let record = record(&system, 5_000, &calls);
+            let blockage = longest(&system, &Recipe::default(), &record, &system.deploy[0]);
+            assert_eq!(blockage.unwrap().holder.is_some(), is_blamed, "{query}");
         }
     }
 

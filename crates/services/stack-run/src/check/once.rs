@@ -1,5 +1,7 @@
 //! The exactly-once checker, which compares each request's outcome with its number of effects.
 
+mod repetition;
+
 use std::collections::BTreeMap;
 
 use splitbrain_core::{End, Finding};
@@ -48,8 +50,8 @@ pub fn once(
         };
         let sentence = format!("{client}'s {function} {} {what}", shown(id, 200));
         let mut failure = Failure::of(Finding::new(finding, sentence), operations.clone());
-        if finding == DUPLICATE && operations.iter().filter(|it| end(it) == End::Ok).count() > 1 {
-            failure.notes.push("a client sent this ID again after it was acknowledged. If those are separate operations, give each one its own ID".into());
+        if finding == DUPLICATE {
+            failure.notes.extend(repetition::note(record, operations, count).map(String::from));
         }
         failures.push(failure);
     }

@@ -223,6 +223,7 @@ impl Recovery<'_> {
             it.call_in(self.record).is_some_and(|it| STATE_LOST.contains(&it.code()))
         };
         let is_retried = bad.last().is_some_and(|it| self.is_retried(series, expected, it));
+        let was_repeated = bad.iter().any(|it| it.start >= self.healed);
         match bad.last() {
             _ if is_short_lived && (is_rejected || !is_retried) => {
                 Status::Unknown(Untested::ShortLived, 0)
@@ -234,6 +235,9 @@ impl Recovery<'_> {
             Some(_) if is_retried => Status::Broken(Symptom::Errors, bad),
             _ => match self.absent(series, expected, all) {
                 Status::Unknown(_, timeout) if bad.len() >= FAILURES_MIN => {
+                    Status::Unknown(Untested::StillFailing, timeout)
+                }
+                Status::Unknown(Untested::NotRepeated, timeout) if was_repeated => {
                     Status::Unknown(Untested::StillFailing, timeout)
                 }
                 status => status,
@@ -491,6 +495,7 @@ mod tests {
             (31_000, "@15790 500*3", outage),
             (31_000, "@15789 500*3", unclear),
             (31_000, "200; c app connect: @30000 refused*3", outage),
+            (31_000, "@2000 500", unclear),
             (31_000, "@999 200", Untested::NotRepeated.reason()),
             (30_999, "@999 200", "keep waiting"),
             (91_000, "@90000 409*3", "is still rejected"),

@@ -14,17 +14,20 @@ checks.r = { model = "register", initial = 0 }
 "#;
 
 /// Each step is a client from 1, a type, a function and a value; steps are separated by commas.
+/// `1a` and `1b` are two processes of the first client.
 fn record(steps: &str) -> Record {
     let (mut record, mut open) = (Record::default(), BTreeMap::new());
     for (at, step) in (0..).zip(steps.split(", ")) {
-        let [host, step, f, value] = Vec::from_iter(step.split(' '))[..] else { panic!("{step}") };
+        let [process, step, f, value] = Vec::from_iter(step.split(' '))[..] else {
+            panic!("{step}")
+        };
         let text = format!(r#"{{"type":"{step}","f":"{f}","value":{value}}}"#);
         let (host, line): (_, Line) = (
-            splitbrain_stack_model::ids::HostId(host.parse().unwrap()),
+            splitbrain_stack_model::ids::HostId(process[..1].parse().unwrap()),
             serde_json::from_str(&text).unwrap(),
         );
         let (is_invoke, next) = (line.step == Step::Invoke, record.operations.next_key());
-        let own = open.remove(&host).unwrap_or(next);
+        let own = open.remove(process).unwrap_or(next);
         if own == next {
             let (invocation, invoked) = (line.clone(), is_invoke.then_some(at));
             record.operations.push(Operation {
@@ -37,7 +40,7 @@ fn record(steps: &str) -> Record {
             });
         }
         let kinds = if is_invoke {
-            open.insert(host, own);
+            open.insert(process, own);
             vec![EntryKind::Invoked(own), EntryKind::RequestSent(0.into())]
         } else {
             record.operations[own].completion = Some(line);
@@ -79,6 +82,28 @@ fn each_request_has_the_effects_that_its_outcome_allows() {
     check("1 info pay 1", "", false, "undecided");
     check("1 ok other 1", "1", false, "undecided");
     check("1 ok pay null", "1", false, "undecided: a pay has no value");
+}
+
+#[test]
+fn the_note_on_a_duplicate_follows_the_order_of_its_requests() {
+    let race = "1a invoke pay 1, 1b invoke pay 1, 1a ok pay 1, 1b ok pay 1";
+    let retry = "1 invoke pay 1, 1 ok pay 1";
+    let (overlapped, resent) = ("overlapped", "again after it was acknowledged");
+
+    for (steps, effects, expected) in [
+        (race, 2, overlapped),
+        (&race.replace("1b", "2"), 2, "several clients sent this ID at the same time"),
+        (&format!("{retry}, {retry}"), 2, resent),
+        (&format!("{race}, {retry}"), 2, overlapped),
+        (&format!("{race}, {retry}"), 3, resent),
+        ("1 ok pay 1, 1 ok pay 1", 2, "acknowledged more than once"),
+        (&format!("1 invoke pay 1, 1 info pay 1, {retry}"), 2, ""),
+    ] {
+        let (system, printed) = (parse(FILE).unwrap(), "1\n".repeat(effects));
+        let result = once(&system, &record(steps), "pay", false, &printed, &|_| false);
+        let CheckResult::Failed(failure) = result else { panic!("{steps} passes") };
+        fixture::assert_says(steps, &failure.notes.concat(), expected);
+    }
 }
 
 #[test]
