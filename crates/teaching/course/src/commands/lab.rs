@@ -17,6 +17,7 @@ pub(super) mod postmortem;
 pub(super) mod repairs;
 pub(super) mod shop_files;
 pub(super) mod shop_instructions;
+pub(super) mod shop_package;
 pub(super) mod snapshot;
 pub(super) mod solutions;
 pub(super) mod starters;

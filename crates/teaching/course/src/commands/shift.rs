@@ -38,6 +38,5 @@ mod workspace;
 pub(super) use answer_sheet::RUBRIC;
 pub(super) use command_line::usual_language;
 pub use command_line::{ShiftCommand, run_shift_command, shift_arguments};
-pub(super) use compiler::prepare_build;
 pub(super) use directory::{Shift, ShiftResult};
 pub(super) use screens::{invitation, overview};

@@ -27,8 +27,8 @@ use super::outcome::{Diagnostic, ENDLESS, Outcome, Refused, Step, last_lines};
 use super::scratch::Desk;
 use super::{encoded_messages, print_capture};
 use crate::commands::lab::manifest::{self, Changes};
-use crate::commands::lab::paths;
 use crate::commands::lab::snapshot::Snapshot;
+use crate::commands::lab::{paths, shop_package};
 use crate::folder::Folder;
 use crate::kind::Package;
 use crate::migration::first_edition::FirstEdition;
@@ -359,7 +359,7 @@ pub(crate) fn library_speed(folder: &Folder) -> Speed {
 /// What has to be compiled once before a program can be built.
 pub(crate) fn dependencies(folder: &Folder) -> &'static str {
     match folder.kind.package {
-        Package::Shop => "axum and tokio",
+        Package::Shop => shop_package::LIBRARIES,
         Package::Exercises | Package::Store => match library_speed(folder) {
             Speed::Any => "the simulator",
             Speed::Full => "the optimized simulator",

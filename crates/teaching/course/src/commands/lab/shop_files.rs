@@ -6,9 +6,10 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
+use splitbrain_core::Fingerprint;
 
-use super::{instructions, paths, postmortem};
+use super::{instructions, paths, postmortem, shop_package};
 use crate::folder::Folder;
 use crate::incident;
 use crate::kind::Harness;
@@ -30,8 +31,7 @@ const PREVIOUS: &str = "PREVIOUS";
 const CUSTOMER: &str = "customer.py";
 
 /// The files of `demos/shop` that the exercises use, too.
-const OF_THE_DEMO: [&str; 9] = [
-    "axum/Cargo.lock",
+const OF_THE_DEMO: [&str; 8] = [
     "axum/src/db.rs",
     "axum/src/redis.rs",
     "express/.npmrc",
@@ -92,7 +92,7 @@ pub(crate) fn write_all(root: &Path) -> Result<()> {
         return Ok(());
     }
     let shop = root.join(SHOP);
-    update(&shop.join(MANIFEST), &manifest())?;
+    write_package(root)?;
     let shared = OF_THE_DEMO.map(|it| (it.rsplit('/').next().unwrap_or(it), of_the_demo(it)));
     shared.into_iter().try_for_each(|(file, text)| update(&shop.join(file), text))?;
     let page = splitbrain_sources::text("course/shop/README.md").unwrap_or_default();
@@ -116,6 +116,32 @@ pub(crate) fn write_all(root: &Path) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Writes Cargo's files, and returns the name of the package.
+pub(crate) fn write_package(root: &Path) -> Result<String> {
+    let (shop, name) = (root.join(SHOP), package_name(root)?);
+    let [(_, shared_manifest), (lock_file, lock)] = shop_package::files(&name)?;
+    update(&shop.join(MANIFEST), &manifest(&name, &shared_manifest)?)?;
+    update(&shop.join(lock_file), &lock)?;
+
+    // A lab can be created without a cache, and a config that the learner wrote is left alone.
+    if let Ok((file, config)) = shop_package::cargo_config() {
+        let is_theirs = fs::read_to_string(shop.join(file)).is_ok_and(|it| !it.starts_with(MARK));
+        if !is_theirs {
+            update(&shop.join(file), &format!("{MARK}\n{config}"))?;
+        }
+    }
+    Ok(name)
+}
+
+/// A name that no other lab has, not even one that is later unpacked at the same path. Cargo goes
+/// by the times of files, and would take that lab's programs for this one's.
+fn package_name(root: &Path) -> Result<String> {
+    let root = root.canonicalize().with_context(|| format!("failed to find {}", root.display()))?;
+    let created = root.metadata()?.created().ok();
+    let identity = Fingerprint::of(&format!("{} {created:?}", root.display()));
+    Ok(format!("{SHOP}-{:016x}", identity.0))
 }
 
 pub(crate) fn ensure_ours(root: &Path) -> Result<()> {
@@ -209,11 +235,12 @@ fn update(file: &Path, text: &str) -> Result<()> {
     if is_same { Ok(()) } else { paths::write(file, text) }
 }
 
-fn manifest() -> String {
-    let (_, rest) = of_the_demo("axum/Cargo.toml").split_once("[workspace]").unwrap_or_default();
+/// The dependencies and profile of `shared`, with a library and a program for each exercise.
+fn manifest(name: &str, shared: &str) -> Result<String> {
+    let (_, rest) = shared.split_once("[workspace]").context("the shop has no [workspace]")?;
     let mut text = format!(
-        "{MARK}\n[package]\nname = \"shop\"\nversion = \"0.1.0\"\n\
-         edition = \"2024\"\npublish = false\n\n[lib]\npath = \"lib.rs\"\n\n[workspace]{rest}"
+        "{MARK}\n[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = \"2024\"\n\
+         publish = false\n\n[lib]\nname = \"{SHOP}\"\npath = \"lib.rs\"\n\n[workspace]{rest}"
     );
     let mut add = |name: &str, path: &str| {
         _ = write!(text, "\n[[bin]]\nname = \"{name}\"\npath = \"{path}.rs\"\n");
@@ -227,12 +254,28 @@ fn manifest() -> String {
             add(&name, &name);
         }
     }
-    text
+    Ok(text)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn labs_have_the_libraries_of_the_shifts_under_names_of_their_own() {
+        let labs = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+        let names = labs.each_ref().map(|lab| write_package(lab.path()).unwrap());
+        assert_ne!(names[0], names[1]);
+        assert_eq!(write_package(labs[0].path()).unwrap(), names[0]);
+
+        let read = |file| fs::read_to_string(labs[0].path().join(SHOP).join(file)).unwrap();
+        let [(_, manifest), (_, lock)] = shop_package::files(&names[0]).unwrap();
+        let [ours, theirs] =
+            [read(MANIFEST), manifest].map(|it| it.parse::<toml::Table>().unwrap());
+        assert_eq!(ours["dependencies"], theirs["dependencies"]);
+        assert_eq!(ours["profile"], theirs["profile"]);
+        assert_eq!(read("Cargo.lock"), lock);
+    }
 
     #[test]
     fn a_folder_of_the_learner_with_the_same_name_stays_as_it_is() {

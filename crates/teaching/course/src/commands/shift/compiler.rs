@@ -1,27 +1,23 @@
 //! Compiles the Rust shop.
 //!
-//! All shifts share a target directory in the user's cache, so the libraries are compiled once and
-//! a deploy compiles only the shop. Recent programs are kept, because a replay needs them again.
+//! The libraries are shared with every other shop, so a deploy compiles only the learner's code.
+//! Recent programs are kept, because a replay needs them again.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, bail};
-use etcetera::BaseStrategy;
 use serde_json::Value;
 use splitbrain_builder::process::{self, Lines, Patience};
-use splitbrain_builder::workspace::forget_this_package;
 use splitbrain_core::Fingerprint;
 
-use super::cause::embedded;
 use super::code::Code;
 use super::progress_line::Progress;
 use crate::commands::grading::foreign::printable;
 use crate::commands::grading::outcome::last_lines;
-use crate::commands::lab::paths;
+use crate::commands::lab::{paths, shop_package};
 
 /// The name of the package, and of its program.
 const SHOP: &str = "shop";
@@ -37,12 +33,12 @@ pub(super) fn install(
     directory: &Path,
     stop: &AtomicBool,
 ) -> Result<Option<Rejection>> {
-    let programs = cache()?.join("programs");
+    let programs = shop_package::cache()?.join("programs");
     fs::create_dir_all(&programs)?;
     let lock = File::open(&programs)?;
     lock.lock()?;
 
-    let key = Fingerprint::of(&(code, package_files(SHOP)?));
+    let key = Fingerprint::of(&(code, shop_package::files(SHOP)?));
     let program = programs.join(format!("{:016x}", key.0));
     if !program.exists() {
         let executable = match compile(code, stop)? {
@@ -58,40 +54,18 @@ pub(super) fn install(
     Ok(None)
 }
 
-/// The command that compiles the shop's libraries ahead of the first shift.
-pub(crate) fn prepare_build() -> Result<Command> {
-    let package = cache()?.join("libraries");
-    // A program with the shop's name would replace one that another process has just built.
-    for (name, text) in package_files("libraries")? {
-        paths::write(&package.join(name), text)?;
-    }
-    paths::write(&package.join("main.rs"), "fn main() {}\n")?;
-    cargo_build(&package)
-}
-
 /// The files that make cargo and editors work in a shift's directory.
 pub(super) fn editor_files(seed: u64) -> Result<Vec<(&'static str, String)>> {
-    // Cargo would confuse packages that have the same name and target directory.
-    let mut files = Vec::from(package_files(&format!("{SHOP}-{seed}"))?);
-    let target = toml::Value::from(cache()?.join("target").to_string_lossy().as_ref());
-    files.push((".cargo/config.toml", format!("[build]\ntarget-dir = {target}\n")));
+    let mut files = Vec::from(shop_package::files(&format!("{SHOP}-{seed}"))?);
+    files.push(shop_package::cargo_config()?);
     Ok(files)
 }
 
-fn package_files(name: &str) -> Result<[(&'static str, String); 2]> {
-    let rename = |text: &str| {
-        let text = text.replace(&format!("name = \"{SHOP}\""), &format!("name = \"{name}\""));
-        text.replace(&format!("package.{SHOP}."), &format!("package.{name}."))
-    };
-    let manifest = rename(embedded("rust/package.toml")?);
-    Ok([("Cargo.toml", manifest), ("Cargo.lock", rename(embedded("rust/package.lock")?))])
-}
-
 fn compile(code: &Code, stop: &AtomicBool) -> Result<Result<PathBuf, Rejection>> {
-    let package = cache()?.join("package");
+    let package = shop_package::cache()?.join("package");
     _ = fs::remove_dir_all(&package);
     code.write(&package)?;
-    for (name, text) in package_files(SHOP)? {
+    for (name, text) in shop_package::files(SHOP)? {
         paths::write(&package.join(name), text)?;
     }
 
@@ -109,8 +83,8 @@ fn compile(code: &Code, stop: &AtomicBool) -> Result<Result<PathBuf, Rejection>>
         ["Blocking", ..] => progress.show("waiting for the build that started in the background"),
         _ => {}
     };
-    let mut cargo = cargo_build(&package)?;
-    cargo.arg("--message-format=json");
+    let mut cargo = shop_package::cargo(&package, "build")?;
+    cargo.args(["--locked", "--color=never", "--message-format=json"]);
     let lines = Lines { out: &on_message, errors: &on_status };
     let ended = process::run(&mut cargo, stop, Patience::default(), lines)?;
     let Some(status) = ended.status else { bail!("interrupted while compiling the shop") };
@@ -132,14 +106,6 @@ fn error(message: &Value) -> Option<&str> {
     diagnostic["rendered"].as_str().filter(|_| diagnostic["level"] == "error")
 }
 
-fn cargo_build(package: &Path) -> Result<Command> {
-    let mut cargo = Command::new("cargo");
-    cargo.current_dir(package).args(["build", "--locked", "--color=never", "--target-dir"]);
-    cargo.arg(cache()?.join("target"));
-    forget_this_package(&mut cargo);
-    Ok(cargo)
-}
-
 fn remove_oldest(programs: &Path) -> Result<()> {
     let mut files = Vec::new();
     for entry in fs::read_dir(programs)? {
@@ -151,10 +117,4 @@ fn remove_oldest(programs: &Path) -> Result<()> {
         fs::remove_file(path)?;
     }
     Ok(())
-}
-
-fn cache() -> Result<PathBuf> {
-    let base = etcetera::choose_base_strategy()
-        .context("could not find your home directory; set HOME or XDG_CACHE_HOME")?;
-    Ok(base.cache_dir().join("splitbrain/shifts"))
 }

@@ -8,13 +8,14 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::Result;
 use splitbrain_builder::process::{self, Patience, UNHEARD};
-use splitbrain_builder::workspace;
 
 use crate::commands::grading::build::{Build, Built, install};
 use crate::commands::grading::foreign::printable;
 use crate::commands::grading::outcome::{Outcome, Refused, Step, last_lines};
-use crate::commands::lab::paths;
-use crate::commands::lab::shop_files::{Code, PROGRAMS, previous_release, write_test};
+use crate::commands::lab::shop_files::{
+    Code, PROGRAMS, previous_release, write_package, write_test,
+};
+use crate::commands::lab::{paths, shop_package};
 use crate::shop::{Language, SHOP};
 
 /// What the tests need besides the databases, which the system file names itself: a command, the
@@ -49,32 +50,24 @@ impl Build<'_> {
 
     fn rust(&self, code: Code) -> Result<Option<Outcome>> {
         let shop = self.root.join(SHOP);
-        // The packages are compiled once for a whole class.
-        let target = match self.foreign {
-            Some(_) => workspace::program()?.target.join(SHOP),
-            None => shop.join("target"),
-        };
-        let cargo = |command: &str| {
-            let mut cargo = Command::new("cargo");
-            cargo.current_dir(&shop).args([command, "--target-dir"]).arg(&target);
-            workspace::forget_this_package(&mut cargo);
-            cargo
-        };
-        fs::create_dir_all(&target)?;
-        let lock = fs::File::create(target.join("splitbrain.lock"))?;
-        lock.lock()?;
-        // Cargo goes by the times of files, and would take another folder's program for this one.
-        let (stamp, own) = (target.join("splitbrain.built"), shop.as_os_str().as_encoded_bytes());
-        if self.foreign.is_some() || !fs::read(&stamp).is_ok_and(|last| last == own) {
-            cargo("clean").args(["--quiet", "--package", SHOP]).output()?;
-            fs::write(stamp, own)?;
+        let package = write_package(self.root)?;
+        let failure = self.compile_programs(&shop, code);
+
+        // The copy of another person's lab is temporary, so it leaves only libraries in the cache.
+        if self.foreign.is_some() {
+            shop_package::cargo(&shop, "clean")?
+                .args(["--quiet", "--package", &package])
+                .output()?;
         }
-        for name in &Vec::from_iter(
-            previous_release(self.folder).into_iter().chain([code.program(self.folder)]),
-        ) {
-            let mut build = cargo("build");
-            self.for_people(build.args(["--bin", name]));
-            match self.compile("cargo", &mut build, target.join("debug").join(name))? {
+        failure
+    }
+
+    fn compile_programs(&self, shop: &Path, code: Code) -> Result<Option<Outcome>> {
+        for name in previous_release(self.folder).into_iter().chain([code.program(self.folder)]) {
+            let mut build = shop_package::cargo(shop, "build")?;
+            self.for_people(build.args(["--bin", &name]));
+
+            match self.compile("cargo", &mut build, shop.join("target/debug").join(&name))? {
                 Ok(program) => install(&program, &shop.join(PROGRAMS).join(name))?,
                 Err(outcome) => return Ok(Some(outcome)),
             }

@@ -1,7 +1,7 @@
 //! Chooses the builds that `watch` runs in the background, so that nobody waits for them later.
 //!
-//! Each one is the Cargo command that would run on first use anyway, with the same target
-//! directory. Cargo's own lock and fingerprints therefore keep the two from repeating any work.
+//! Each one compiles what the first use would compile anyway, in the same build directory. Cargo's
+//! own lock and fingerprints therefore keep the two from repeating any work.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -11,12 +11,12 @@ use anyhow::Result;
 use splitbrain_builder::{Library, Speed, workspace};
 
 use crate::commands::grading::build::{dependencies, library_speed};
-use crate::commands::lab::{Lab, paths, shop_files};
+use crate::commands::lab::{Lab, paths, shop_files, shop_package};
 use crate::commands::shift;
 use crate::folder::{Folder, exercises};
 use crate::kind::Package;
 use crate::learning_path::Stop;
-use crate::shop::{Language, SHOP};
+use crate::shop::Language;
 
 /// A build that can run before it is needed.
 pub(crate) struct Prebuild {
@@ -44,8 +44,9 @@ fn for_stop(root: &Path, stop: Stop) -> Result<Option<Prebuild>> {
     match stop {
         Stop::Lesson(folder) => for_lesson(root, folder),
         Stop::Shift(_) if shift::usual_language(root)? != Some(Language::JavaScript) => {
-            let cargo = shift::prepare_build()?;
-            Ok(Some(Prebuild { subject: "the web shop", purpose: "your on-call shift", cargo }))
+            let cargo = shop_package::build_libraries()?;
+            let subject = shop_package::LIBRARIES;
+            Ok(Some(Prebuild { subject, purpose: "your on-call shift", cargo }))
         }
         Stop::Shift(_) | Stop::Analysis => Ok(None),
     }
@@ -53,9 +54,7 @@ fn for_stop(root: &Path, stop: Stop) -> Result<Option<Prebuild>> {
 
 fn for_lesson(root: &Path, folder: &Folder) -> Result<Option<Prebuild>> {
     let cargo = match folder.kind.package {
-        Package::Shop if uses_cargo(root, folder) => {
-            Some(cargo(&root.join(SHOP), &["build", "--lib", "--target-dir", "target"]))
-        }
+        Package::Shop if uses_cargo(root, folder) => Some(shop_package::build_libraries()?),
         Package::Exercises | Package::Store if library_speed(folder) == Speed::Full => {
             Library::optimized_build()?
         }
