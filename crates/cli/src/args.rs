@@ -135,11 +135,8 @@ pub(crate) enum Command {
     Reset(commands::Reset),
     /// Replace a stage of your store with our version, keeping a backup
     Adopt(commands::Adopt),
-    /// Describe the bug that you just fixed, for your portfolio
-    Note {
-        /// What caused the bug, in quotes
-        sentence: String,
-    },
+    /// Describe a bug that you fixed, for your portfolio
+    Note(commands::Note),
     /// Show all exercises with your medals
     Progress,
     /// Generate your portfolio: a README and a page that others can verify

@@ -224,7 +224,7 @@ fn run(cli: Cli) -> Result<u8> {
         Some(Command::Hint { exercise }) => course::hint(exercise.as_deref()),
         Some(Command::Reset(options)) => course::reset(&options),
         Some(Command::Adopt(options)) => course::adopt(&options),
-        Some(Command::Note { sentence }) => course::note(&sentence),
+        Some(Command::Note(options)) => course::note(&options),
         Some(Command::Progress) => course::progress(),
         Some(Command::Dev(options)) => course::dev(&options),
         Some(Command::Report(options)) => course::report(&options),

@@ -67,7 +67,8 @@ fn verify_accepts_an_honest_solution_with_several_files() {
     lab.edit(module, "\"!\"", "include_str!(\"../end.txt\")");
     lab.says("replay latest", 0, "");
     lab.says("note early", 3, "no bug fix to describe");
-    assert!(lab.says("check", 0, "passed in 200 runs").contains("You fixed ECHO-WRONG"));
+    assert!(lab.says("check", 0, "passed in 200 runs").contains("a different string came back"));
+    lab.says("note --fix 2 Wrong.", 3, "there is no fix 2");
     lab.says("note Overexcited.", 0, "repairs/echo-1/NOTE.md");
     assert!(!lab.says("check", 0, "").contains("You fixed"));
 

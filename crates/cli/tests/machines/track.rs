@@ -16,7 +16,7 @@ use splitbrain_course::folder::Folder;
 use splitbrain_course::project::Files;
 use splitbrain_course::shop::{Language, all, exercises, incidents};
 
-use super::shops::{is_full, sh, share_target};
+use super::shops::{is_full, sh};
 use super::stack::{ROOT, check};
 use super::{SPLITBRAIN, folder, told};
 
@@ -24,7 +24,6 @@ use super::{SPLITBRAIN, folder, told};
 fn lab(name: &str) -> PathBuf {
     let here = folder(name);
     check(&here, "init lab", 0, &[]);
-    share_target(&here.join("lab/shop"));
     here.join("lab")
 }
 
@@ -94,6 +93,17 @@ fn the_tests_in_the_starters_pass() {
 }
 
 #[test]
+fn a_second_lab_compiles_only_its_own_code() {
+    let build = "env -u CARGO_TARGET_DIR cargo build --locked --bin charge 2> build.txt";
+    let [first, second] = ["track-first-lab", "track-second-lab"].map(|it| lab(it).join("shop"));
+    sh(&first, build);
+    sh(&second, build);
+
+    let log = fs::read_to_string(second.join("build.txt")).unwrap();
+    assert!(log.matches("Compiling").count() == 1 && log.contains("Compiling shop-"), "{log}");
+}
+
+#[test]
 fn a_served_exercise_responds_to_its_example() {
     let (lab, first) = (lab("track-serve"), &exercises()[0]);
     let receipts = || {
@@ -119,18 +129,29 @@ fn a_served_exercise_responds_to_its_example() {
 fn a_learner_goes_from_a_skeleton_to_a_verified_report() {
     let (lab, first) = (lab("track-learner"), &exercises()[0]);
     check(&lab, "reset shop --language javascript", 0, &["shop/charge/main.js"]);
-    let story = ["ONCE-DUPLICATE", "POST /payments [pay-2]", "insert into charges"];
-    check(&lab, "check shop-charge", 1, &story);
+    let story = ["ONCE-DUPLICATE", "POST /payments [pay-2]", "insert into charges", "main.js:13"];
+    let report = check(&lab, "check shop-charge", 1, &story);
+    assert!(report.contains("overlapped") && !report.contains("acknowledged"), "{report}");
     check(&lab, "hint shop-charge", 0, &["Hint 1 of 3"]);
     check(&lab, "explain same-receipt", 0, &["shop-charge: every response"]);
-    put(&lab, first, &first.shop_solution(Language::Rust));
+    let mut solution = first.shop_solution(Language::Rust);
+    put(&lab, first, &solution);
     check(&lab, "replay", 0, &["passed"]);
-    check(&lab, "check shop-charge", 0, &["tested ✓"]);
+
+    solution.entry("main.rs".into()).and_modify(|code| *code = code.replace("422", "409"));
+    put(&lab, first, &solution);
+    check(&lab, "check shop-charge", 1, &["other-amount", "main.rs:"]);
+    put(&lab, first, &first.shop_solution(Language::Rust));
+    check(&lab, "check shop-charge", 0, &["tested ✓", "You fixed 2 bugs"]);
+    check(&lab, "note", 0, &["1 one request took effect twice", "2 an idempotency key"]);
+    check(&lab, "note --fix 1 Raced.", 0, &["repairs/shop-charge-1/NOTE.md"]);
+    check(&lab, "note Forgot.", 0, &["repairs/shop-charge-2/NOTE.md"]);
+
     check(&lab, "report", 0, &["verify --real"]);
     let page = fs::read_to_string(lab.join("README.md")).unwrap();
     assert!(page.contains("(shop/charge/main.rs) | correct, efficient, tested |"), "{page}");
+    assert!(page.contains("**The failure:** an idempotency key reused for another"), "{page}");
     check(&lab, "verify .", 2, &["not repeated"]);
-    // It compiles the service's packages once more, into the user's cache.
     if is_full() {
         check(&lab, "verify --real .", 0, &["correct, efficient, tested", "confirmed"]);
     }

@@ -58,7 +58,7 @@ pub use grade::{Grade, grade};
 pub use grading::real_servers::{Site, grade_servers};
 pub use lab::find;
 pub use lab::trust::{Code, Consent};
-pub use note::note;
+pub use note::{Note, note};
 pub use portfolio::{DesignNote, Report, Verify, report, verify};
 pub use reset::{Reset, reset};
 pub use serve::http_proxy::{ProxyOptions, proxy_exercise, serve_proxy};

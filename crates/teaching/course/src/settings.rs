@@ -6,7 +6,7 @@ use std::fmt;
 
 use serde::Deserialize;
 use splitbrain_runner::{Changes, SmallCluster, consistency_model};
-use splitbrain_search::grade::{Clusters, Exercise, Proof};
+use splitbrain_search::grade::{Clusters, Exercise, Medal, Proof};
 use splitbrain_sim::deployment::Deployment;
 use splitbrain_sim::{Config, Duty, Variety};
 
@@ -64,6 +64,9 @@ pub struct Settings {
     /// In an exercise on the shop: what each check of its system file demands.
     #[serde(default)]
     pub(crate) checks: BTreeMap<String, String>,
+    /// What has gone wrong if one of those checks fails, in words for a portfolio.
+    #[serde(default)]
+    pub(crate) symptoms: BTreeMap<String, String>,
     #[serde(rename = "limit", default)]
     pub(crate) limits: Vec<Cap>,
     #[serde(rename = "proof")]
@@ -122,6 +125,13 @@ impl Settings {
         }
         settings.exercise("").map_err(SettingsError)?;
         Ok(settings)
+    }
+
+    /// The trials for the first or the last medal. A step without any for the last one repeats
+    /// those of the first.
+    pub(crate) fn trials_for(&self, medal: Medal) -> Vec<&Trial> {
+        let is_last = medal == Medal::Proven && self.trials.iter().any(|trial| trial.last);
+        self.trials.iter().filter(|trial| trial.last == is_last).collect()
     }
 
     /// The requirements on a node, in the form that the grader takes.

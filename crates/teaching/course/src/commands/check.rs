@@ -119,7 +119,7 @@ impl Check<'_> {
                 text += &terminal_pages::not_kept(why);
             }
             if examined.outcome.wins(folder.kind.goal) {
-                let how = "Add one sentence to your portfolio with: splitbrain note \"...\"";
+                let how = "Run 'splitbrain note'";
                 let news = note::reminder(&self.lab, folder, how) + &milestone(&self.lab, folder);
                 text.extend((!news.is_empty()).then(|| format!("\n{news}")));
             }

@@ -460,8 +460,7 @@ impl Watch {
         if !self.passes() {
             return String::new();
         }
-        let how = "Press f to add one sentence about it to your portfolio.";
-        note::reminder(&self.lab, self.folder, how) + &milestone(&self.lab, self.folder)
+        note::reminder(&self.lab, self.folder, "Press f") + &milestone(&self.lab, self.folder)
     }
 
     /// The next steps for a learner who has solved the exercise.

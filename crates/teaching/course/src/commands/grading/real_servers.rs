@@ -109,8 +109,7 @@ impl<'a> Grading<'a> {
         graded: &mut Graded,
     ) -> Result<Option<(Standing, &'a str)>> {
         let is_last = medal == Medal::Proven;
-        let trials =
-            Vec::from_iter(self.step.settings.trials.iter().filter(|it| it.last == is_last));
+        let trials = self.step.settings.trials_for(medal);
         let clusters = self.exercise.all_clusters().enumerate().filter(|it| (it.0 > 0) == is_last);
         let seeds = Vec::from_iter(clusters.flat_map(|(_, clusters)| clusters.seeds.clone()));
         let all = (trials.len() * seeds.len()) as u64;

@@ -79,16 +79,14 @@ pub(crate) fn stage_text(stage: &project::Stage) -> String {
 fn medals(folder: &Folder) -> String {
     let Folder { settings, exercise, .. } = folder;
     if folder.kind.harness == Harness::Servers {
-        let trials = |last| {
-            let trials = settings.trials.iter().filter(|trial| trial.last == last);
+        let trials = |medal| {
+            let trials = settings.trials_for(medal).into_iter();
             Vec::from_iter(trials.map(|trial| &*trial.says)).join("; ")
         };
+        let (first, last) = (trials(Medal::Correct), trials(Medal::Proven));
+        let last = if last == first { "pass the same tests a second time" } else { &last };
         let limits = named_limits(&exercise.clusters, |_| "efficient");
-        return format!(
-            "- **correct**: {}.\n{limits}- **tested**: {}.\n",
-            trials(false),
-            trials(true)
-        );
+        return format!("- **correct**: {first}.\n{limits}- **tested**: {last}.\n");
     }
     let clusters = told(exercise, &exercise.clusters, &[]);
     let mut text = format!("- **correct**: pass {clusters}.\n");
@@ -303,5 +301,34 @@ fn told(exercise: &Exercise, clusters: &Clusters, limits: &[Limit]) -> String {
             config.clients,
             config.operations
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::lab::shop_instructions;
+
+    #[test]
+    fn every_lesson_says_what_its_medals_require() {
+        for folder in lessons() {
+            let text = match folder.kind.package {
+                Package::Shop => shop_instructions::readme(folder),
+                Package::Exercises | Package::Store => medals(folder),
+            };
+
+            for medal in ["correct", "efficient", "tested", "proven"] {
+                let start = format!("- **{medal}**");
+                for item in text.lines().filter(|line| line.starts_with(&start)) {
+                    let (_, requirement) = item.split_once(": ").expect(item);
+                    let requirement = requirement.trim_start_matches("pass ");
+                    let has_words = requirement.starts_with(|it| it != '.');
+                    assert!(has_words, "{}: {item}", folder.name);
+                }
+            }
+
+            let last = folder.exercise.name_of(Medal::Proven);
+            assert!(text.contains(&format!("- **{last}**")), "{}: {text}", folder.name);
+        }
     }
 }

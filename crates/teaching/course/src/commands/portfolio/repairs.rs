@@ -59,7 +59,10 @@ pub(super) fn chosen(root: &Path, wanted: &dyn Fn(&Folder) -> bool) -> Result<Ve
     let has_notes = all.iter().any(|it| it.note.is_some());
     all.retain(|it| match has_notes {
         true => it.note.is_some(),
-        false => it.repair.is_bug_fix(&it.change) && changes_the_logic(&it.change),
+        false => {
+            let is_fix = it.repair.is_bug_fix(&it.change) && !it.repair.is_provisional;
+            is_fix && changes_the_logic(&it.change)
+        }
     });
     all.sort_by_cached_key(|Shown { place, repair: it, folder, .. }| {
         let (is_small, has_picture) =
@@ -97,7 +100,7 @@ pub(super) fn highlight(all: &[Shown], root: &Path) -> Option<Highlight> {
             details: format!(
                 "It is written in {}, and a simulated run found this: {}.",
                 paths::language(root, shown.folder).name(),
-                shown.symptom()
+                shown.repair.symptom(shown.folder)
             ),
             picture: picture(root, &shown.place)?,
             description: "The run that failed".into(),
@@ -145,25 +148,13 @@ pub(super) fn picture(root: &Path, place: &str) -> Option<String> {
 }
 
 impl Shown {
-    /// What went wrong, in a few lowercase words.
-    fn symptom(&self) -> String {
-        let finding = &self.repair.finding;
-        match title(finding) {
-            Some(title) => title.into(),
-            None if self.folder.settings.checks.contains_key(finding) => {
-                format!("the check {finding} failed")
-            }
-            None => format!("the limit {finding} was not met"),
-        }
-    }
-
     fn markdown(&self, root: &Path) -> String {
         let Self { place, note, change, repair, folder } = self;
         let mut out = format!(
             "### {} ({})\n\n**The failure:** {}.\n\n",
             text(folder.built()),
             paths::language(root, folder).name(),
-            text(&self.symptom())
+            text(&repair.symptom(folder))
         );
         out.extend(note.iter().map(|note| format!("{note}\n\n")));
         let picture = picture(root, place);

@@ -107,6 +107,10 @@ impl Test<'_> {
             Runs::Seeds(seeds) => (self.system.into(), seeds.clone(), SHRINK),
         };
         test.args(if self.is_real { ["chaos", RECOVERY] } else { ["sim", shrink] });
+        // Other runs get their source lines when they are shrunk.
+        if matches!(runs, Runs::Scripted) && !self.is_real {
+            test.arg("--observe");
+        }
         test.arg(system).arg(format!("--seeds={}..{}", seeds.start, seeds.end));
         test.args(["--short-runs", "--json", "--progress"]);
         if matches!(runs, Runs::Scenario) {
