@@ -28,7 +28,7 @@ const LIBRARY: [&str; 11] = [
 const LINKED: [&str; 3] = ["base/process", "servers/maelstrom", "simulator/queue"];
 /// The packages of single topics, and the one whose Raft is given in an exercise.
 const TOPICS: [&str; 2] = ["simulator/algorithms", "topics"];
-const OTHERS: [&str; 14] = [
+const OTHERS: [&str; 15] = [
     "build",
     "checking/histories",
     "cli",
@@ -39,6 +39,7 @@ const OTHERS: [&str; 14] = [
     "simulator/libc-shim",
     "simulator/run-files",
     "teaching/course",
+    "teaching/database-client",
     "teaching/gateway",
     "teaching/sandbox",
     "teaching/scaling",
@@ -61,7 +62,7 @@ const MANUAL: &str = "docs";
 const TOUR: &str = "tour";
 /// Only their scripts are embedded, because the tour already has the pictures.
 const FIGURES: &str = "guide/src/figures";
-const LEFT_OUT: [&str; 12] = [
+const LEFT_OUT: [&str; 13] = [
     ".splitbrain",
     "__pycache__",
     "benches",
@@ -70,6 +71,7 @@ const LEFT_OUT: [&str; 12] = [
     "node_modules",
     "recipes",
     "second",
+    "solutions",
     "target",
     "tests",
     "units",

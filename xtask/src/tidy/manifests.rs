@@ -93,6 +93,7 @@ const ARROWS: [(&str, &[&str]); 49] = [
     ("demo", &["algorithms", "core", "report", "search", "sim", "term"]),
     ("term", &["core"]),
     ("text-file", &[]),
+    ("database-client", &[]),
     ("sandbox", &[]),
     ("rules", &[]),
     (

@@ -41,6 +41,7 @@ const IO_CRATES: [&str; 31] = [
     "crates/servers/maelstrom/",
     "crates/teaching/store-runtime/",
     "crates/cli/",
+    "crates/teaching/database-client/",
     "crates/teaching/sandbox/",
     "crates/simulator/demo/",
     "crates/build/builder/",
