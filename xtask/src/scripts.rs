@@ -19,7 +19,8 @@ const RUFF_ENVIRONMENT: &str = "target/ruff";
 
 /// Python programs, each as the path prefixes of its files. mypy checks them separately, because
 /// many files have the same name. A `*` stands for each directory in turn.
-const PYTHON_PROGRAMS: [&str; 3] = [
+const PYTHON_PROGRAMS: [&str; 4] = [
+    "course/analysis/reproduction/",
     "course/shift/test/ course/shop/given/oncall.py",
     "crates/services/stack-run/src/backend/hooks/python/",
     "tools/docker/",

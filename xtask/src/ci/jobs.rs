@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 33] = [
+const QUEUED: [(&str, Steps, &str); 34] = [
     (
         "stack",
         steps::stack,
@@ -94,6 +94,11 @@ const QUEUED: [(&str, Steps, &str); 33] = [
         "analysis",
         steps::analysis,
         "course/analysis/ crates/teaching/course/ crates/cli/tests/machines/analysis",
+    ),
+    (
+        "analysis-starters",
+        steps::analysis_starters,
+        "course/analysis/ crates/teaching/course/src/commands/analysis crates/cli/tests/machines/analysis",
     ),
     (
         "guide",

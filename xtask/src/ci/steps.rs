@@ -33,6 +33,7 @@ const SHIFTS: &str = "test(/^(live|shifts)::/)";
 const SHIFT_CAUSE: &str = "test(/^shifts::(each_cause|rust::each_cause.*javascript)/)";
 const RUST_SHIFT_CAUSE: &str = "test(/^shifts::rust::each_cause.*honest_fix/)";
 const ANALYSIS: &str = "test(/^analysis::/)";
+const ANALYSIS_STARTERS: &str = "test(/^analysis::starters::/)";
 const HTTP_PROXY: &str = "test(/^lab_proxy::/)";
 const RUNTIMES: &str = "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|\
                         ^deploy::a_rename|^node_lines::drivers/)";
@@ -197,7 +198,11 @@ pub(super) fn rust_shift<'a>(tree: &'a Tree, cause: &str) -> Vec<Step<'a>> {
 }
 
 pub(super) fn analysis<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
-    tests(tree, "machines", ANALYSIS, &[])
+    tests(tree, "machines", &format!("{ANALYSIS} and not {ANALYSIS_STARTERS}"), &[])
+}
+
+pub(super) fn analysis_starters<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", ANALYSIS_STARTERS, &[])
 }
 
 pub(super) fn guide<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

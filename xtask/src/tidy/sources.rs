@@ -30,7 +30,7 @@ const AUTHORITY: [&str; 14] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 31] = [
+const IO_CRATES: [&str; 32] = [
     "crates/services/images/",
     "crates/services/machine/",
     "crates/services/stack/",
@@ -46,6 +46,7 @@ const IO_CRATES: [&str; 31] = [
     "crates/simulator/demo/",
     "crates/build/builder/",
     "crates/teaching/course/src/commands",
+    "course/analysis/",
     "crates/simulator/run-files/",
     "crates/teaching/gateway/",
     "crates/base/term/",

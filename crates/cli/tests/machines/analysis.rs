@@ -1,5 +1,8 @@
 //! Library analyses, as a learner works on them. These tests install real packages.
 
+#[path = "analysis/starters.rs"]
+mod starters;
+
 use std::path::{Path, PathBuf};
 
 use super::folder;
@@ -84,6 +87,7 @@ fn each_step_of_the_guided_analysis_has_the_result_that_its_text_describes() {
 
     write(here, "app.py", &honest.replace("db.get(path)", "asyncio.wait_for(db.get(path), 1)"));
     check(here, "check .", 1, &["You found the bug", "needs at least 5 words"]);
+    assert!(read(here.join("for-maintainers/issue.md")).contains("**4.5.5 passes**"));
     assert!(read(here.join("bug-report.md")).contains("\nredis 4.5.1\n"));
     let replay = check(here, "replay bug-report.md", 1, &["LIN-PHANTOM-READ"]);
     let summary = replay.rsplit("\n✗ ").next().unwrap();

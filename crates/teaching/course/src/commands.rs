@@ -82,6 +82,9 @@ pub fn init(folder: &Path) -> Result<u8> {
     if let Some(directory) = init::demos::at(folder) {
         return init::demos::init(directory);
     }
+    if analysis::is_directory(folder) {
+        return analysis::offer();
+    }
     analysis::Analysis::at(folder).map_or_else(|| init::init(folder), |analysis| analysis.init())
 }
 

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use crate::folder::Folder;
 use crate::project::{lessons, project};
 
-/// The estimated time for a shift, and for the guided analysis.
+/// The estimated time for a shift, and for extending the test of a library.
 const SHIFT_MINUTES: u32 = 60;
 const ANALYSIS_MINUTES: u32 = 60;
 

@@ -3,11 +3,18 @@
 //! The learner writes the test here, so its verdict alone proves nothing. [`experiments`] therefore
 //! also runs it under conditions in which it must give the opposite verdict. The result is saved
 //! with a hash of the files, `report` publishes it, and `verify --real` repeats the experiments.
+//!
+//! An analysis begins as one of the [`starters`]. If it finds a bug, [`for_maintainers`] prepares a
+//! reproduction and a draft report.
 
+mod draft;
 mod experiments;
+mod for_maintainers;
 mod packages;
+mod reproduction;
 mod settings;
 mod sources;
+mod starters;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,8 +32,9 @@ pub(super) use experiments::Conclusion;
 use experiments::{Experiments, Rejected};
 pub(super) use settings::GUIDED;
 use settings::Settings;
-use sources::Sources;
 pub(super) use sources::{BUG_REPORT, WRITE_UP, section_events};
+use sources::{FOR_MAINTAINERS, Sources};
+use starters::Starter;
 
 pub(super) const DIRECTORY: &str = "analyses";
 
@@ -38,6 +46,22 @@ const GITIGNORE: &str =
 pub(super) struct Analysis {
     pub(super) name: String,
     directory: PathBuf,
+}
+
+/// Whether the path is `analyses` in the current lab. It need not exist.
+pub(super) fn is_directory(path: &Path) -> bool {
+    let path = path.canonicalize().or_else(|_| std::path::absolute(path));
+    path.is_ok_and(|path| Lab::folder_here().is_ok_and(|lab| path == lab.join(DIRECTORY)))
+}
+
+/// Writes the project's instructions, and lists the libraries to choose from.
+pub(super) fn offer() -> Result<u8> {
+    write_instructions(&Lab::folder_here()?.join(DIRECTORY))?;
+    say(&format!(
+        "{}\nThe instructions are in {DIRECTORY}/README.md.\n",
+        starters::menu(DIRECTORY)
+    ))?;
+    Ok(0)
 }
 
 impl Analysis {
@@ -70,27 +94,21 @@ impl Analysis {
     pub(super) fn init(&self) -> Result<u8> {
         let Self { name, directory } = self;
         check_name(name)?;
-        let ours = |file: &str| {
-            splitbrain_sources::text(&format!("course/analysis/{file}")).unwrap_or_default()
-        };
-        let (starter, part) = if name == GUIDED { ("guided", 1) } else { ("template", 2) };
-        let prefix = format!("course/analysis/{starter}/");
-        let files = splitbrain_sources::files()
-            .filter_map(|(path, text)| Some((directory.join(path.strip_prefix(&prefix)?), text)));
-        let common = [
-            (directory.join(WRITE_UP), ours("write-up.md")),
-            (directory.with_file_name("README.md"), ours("README.md")),
-            (directory.with_file_name("HINTS.md"), ours("HINTS.md")),
-            (directory.with_file_name(".gitignore"), GITIGNORE),
-        ];
+
+        let starter = Starter::of(name, directory);
         let done =
             if directory.exists() { "Added any missing starter files to" } else { "Created" };
-        for (file, text) in files.chain(common).filter(|(file, _)| !file.exists()) {
-            paths::write(&file, text.replace("LIBRARY", name))?;
+        for (file, text) in starter.files().into_iter().chain([(WRITE_UP, ours("write-up.md"))]) {
+            if !directory.join(file).exists() {
+                paths::write(&directory.join(file), text.replace("LIBRARY", name))?;
+            }
         }
+        write_instructions(&Lab::folder_here()?.join(DIRECTORY))?;
+
         say(&format!(
-            "{done} {DIRECTORY}/{name}. Follow part {part} of {DIRECTORY}/README.md.\nTo test your work, run:\n\n  \
-             cd {DIRECTORY}/{name}\n  splitbrain check .\n"
+            "{done} {DIRECTORY}/{name}.\nFollow \"{}\" in {DIRECTORY}/README.md. To run the test:\n\n  \
+             cd {DIRECTORY}/{name}\n  splitbrain check .\n",
+            starter.heading()
         ))?;
         Ok(0)
     }
@@ -110,7 +128,7 @@ impl Analysis {
             settings::FILE
         );
         let problem = match self.run_experiments(stop, print) {
-            Ok(()) => self.write_up_problem()?,
+            Ok(()) => self.remaining_work()?,
             Err(error) => Some(error.downcast::<Rejected>()?.0),
         };
         print(&match &problem {
@@ -127,13 +145,21 @@ impl Analysis {
 
     /// The conclusion, if the analysis is complete and has not changed since it was checked.
     pub(super) fn completed(&self) -> Option<Conclusion> {
-        self.saved().filter(|_| matches!(self.write_up_problem(), Ok(None)))
+        self.saved().filter(|_| matches!(self.remaining_work(), Ok(None)))
+    }
+
+    /// Whether it completes the path's last stop. The guided analysis is only a warm-up, unless an
+    /// earlier version checked it, when it was that stop. Those versions drafted no report.
+    pub(super) fn ends_path(&self) -> bool {
+        let is_warm_up = self.name == GUIDED && self.directory.join(FOR_MAINTAINERS).exists();
+        !is_warm_up && self.completed().is_some()
     }
 
     /// Checks the parts of a claim that don't require running anything.
     pub(super) fn check_unchanged(&self, claim: &Conclusion) -> Result<()> {
         let is_same = Sources::read(&self.directory)?.hash() == claim.files;
         ensure!(is_same, "its files were changed after the report was made");
+        ensure!(self.starter_problem()?.is_none(), "it is one of the course's starter tests");
         // Earlier versions accepted placeholders, and their reports must still verify.
         let problem = short_sections(&self.draft()?, |text| {
             text.split_whitespace().count().max(placeholders::distinct_words(text))
@@ -157,7 +183,7 @@ impl Analysis {
             stop,
             print: &|_| Ok(()),
         };
-        let found = experiments.run(claim.finding.as_deref())?;
+        let (found, _) = experiments.run(claim.finding.as_deref())?;
         // Another version of Python or Redis can show the same bug as a different finding.
         let finding = found.finding.clone().map(|it| claim.finding.clone().unwrap_or(it));
         let comparable = Conclusion { files: claim.files.clone(), finding, ..found.clone() };
@@ -173,11 +199,28 @@ impl Analysis {
         }
         let Self { name, directory } = self;
         let settings = &Settings::read(directory, name)?;
-        let conclusion = Experiments { name, directory, settings, stop, print }.run(None)?;
+        let experiments = Experiments { name, directory, settings, stop, print };
+        let (conclusion, finding) = experiments.run(None)?;
+        if let Some(finding) = finding {
+            for_maintainers::write(&experiments, &finding)?;
+        }
+
         paths::write(
             &directory.join(sources::RESULT),
             serde_json::to_string_pretty(&conclusion)? + "\n",
         )
+    }
+
+    /// What keeps an analysis out of the portfolio although its experiments have passed.
+    fn remaining_work(&self) -> Result<Option<String>> {
+        match self.starter_problem()? {
+            None => self.write_up_problem(),
+            problem => Ok(problem),
+        }
+    }
+
+    fn starter_problem(&self) -> Result<Option<String>> {
+        Ok(starters::unchanged(&self.directory, &Settings::read(&self.directory, &self.name)?))
     }
 
     fn saved(&self) -> Option<Conclusion> {
@@ -191,10 +234,15 @@ impl Analysis {
         Ok(Settings::read(&self.directory, &self.name)?.promise_url)
     }
 
+    /// The issue or pull request that the learner has opened. It is their claim, and not checked.
+    pub(super) fn upstream_url(&self) -> Option<String> {
+        let url = Settings::read(&self.directory, &self.name).ok()?.upstream_url;
+        (!url.is_empty()).then_some(url)
+    }
+
     /// The write-up without its placeholders.
     pub(super) fn write_up(&self) -> Result<String> {
-        let template = splitbrain_sources::text("course/analysis/write-up.md");
-        Ok(placeholders::remove(&self.draft()?, template.unwrap_or_default()))
+        Ok(placeholders::remove(&self.draft()?, ours("write-up.md")))
     }
 
     pub(super) fn write_up_problem(&self) -> Result<Option<String>> {
@@ -206,6 +254,20 @@ impl Analysis {
         let file = foreign::file(&self.directory, WRITE_UP.as_ref())?;
         Ok(splitbrain_runner::read_text(&file)?)
     }
+}
+
+/// The instructions are replaced, because an earlier version's would lack the current starters.
+fn write_instructions(directory: &Path) -> Result<()> {
+    for file in ["README.md", "HINTS.md"] {
+        paths::write(&directory.join(file), ours(file))?;
+    }
+
+    let gitignore = directory.join(".gitignore");
+    if gitignore.exists() { Ok(()) } else { paths::write(&gitignore, GITIGNORE) }
+}
+
+fn ours(file: &str) -> &'static str {
+    splitbrain_sources::text(&format!("course/analysis/{file}")).unwrap_or_default()
 }
 
 /// Says which sections have too few words, if any do.

@@ -1,7 +1,8 @@
 //! Runs a learner's test, and the control experiments that make its verdict credible.
 //!
 //! A test that finds a bug must pass with a fixed release or a workaround. One that finds nothing
-//! must catch a planted bug. Both must pass without faults, and stop working without the library.
+//! must catch a planted bug. Both must stop working without the library, and pass without faults
+//! unless the bug needs none.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,11 +16,11 @@ use serde_json::Value;
 use splitbrain_builder::process::{self, Lines, Patience};
 
 use super::packages::Packages;
-use super::settings::{GUIDED, Settings};
+use super::settings::{GUIDED, Registry, Settings};
 use super::sources::{BUG_REPORT, Sources};
 use crate::commands::grading::foreign::printable;
 
-const SYSTEM: &str = "system.toml";
+pub(super) const SYSTEM: &str = "system.toml";
 /// The copy of the analysis in which the latest control experiment ran.
 const CONTROL: &str = ".splitbrain/control";
 const FAULT_FREE: &[&str] = &["sim", SYSTEM, "--calm", "--seed=0", "--shrink=0"];
@@ -38,6 +39,14 @@ pub(crate) struct Conclusion {
     pub(super) runs: u32,
     /// The hash of the test's files.
     pub(super) files: String,
+}
+
+/// A failure that the control experiments have confirmed.
+pub(super) struct Finding {
+    pub(super) id: String,
+    /// The entry in `[checks]` that failed, unless a built-in check did.
+    pub(super) check: Option<String>,
+    pub(super) needs_faults: bool,
 }
 
 /// The error for a test that ran, but does not support a conclusion.
@@ -60,20 +69,16 @@ struct Output {
 
 impl Experiments<'_> {
     /// If a finding is `claimed`, tries to replay it from the bug report before searching for it.
-    pub(super) fn run(&self, claimed: Option<&str>) -> Result<Conclusion> {
-        let Settings { library, version, fixed, promise, runs, .. } = self.settings;
+    pub(super) fn run(&self, claimed: Option<&str>) -> Result<(Conclusion, Option<Finding>)> {
+        let Settings { library, version, fixed, promise, runs, registry, .. } = self.settings;
         (self.print)(&format!("Testing {library} {version}.\n"))?;
+        if *registry == Registry::Cargo && !self.directory.join("target").exists() {
+            (self.print)("  Compiling its dependencies, which takes about a minute...\n")?;
+        }
         self.packages(self.directory).install(version)?;
         let files = Sources::read(self.directory)?.hash();
-        let baseline = self.splitbrain(self.directory, FAULT_FREE)?;
-        let advice = if self.name == GUIDED { " See step 1 in analyses/README.md." } else { "" };
-        self.require(
-            baseline.passed(),
-            &baseline,
-            &format!("The test must pass without faults before it can say anything about the library.{advice}"),
-        )?;
-        self.passed("The test passes without faults.")?;
-        self.without_library()?;
+        let needs_faults = self.without_faults()?;
+
         let replayed = claimed
             .map(|_| self.splitbrain(self.directory, &["replay", BUG_REPORT]))
             .transpose()?;
@@ -89,13 +94,48 @@ impl Experiments<'_> {
         let [name, library, version, promise] =
             [self.name, library, version, promise].map(String::from);
         let (finding, fixed) = (result.finding().map(String::from), fixed.clone());
-        Ok(Conclusion { name, library, version, promise, finding, fixed, runs: *runs, files })
+        let check = result.json["check"].as_str().map(String::from);
+        let details = finding.clone().map(|id| Finding { id, check, needs_faults });
+
+        let runs = *runs;
+        Ok((Conclusion { name, library, version, promise, finding, fixed, runs, files }, details))
     }
 
-    fn without_library(&self) -> Result<()> {
-        let (library, copy) = (&self.settings.library, self.copy()?);
-        self.packages(&copy).disable_library()?;
-        if self.splitbrain(&copy, FAULT_FREE)?.passed() {
+    /// Runs the fault-free experiments, and returns whether the test itself passed.
+    fn without_faults(&self) -> Result<bool> {
+        let baseline = self.splitbrain(self.directory, FAULT_FREE)?;
+        if baseline.passed() {
+            self.passed("The test passes without faults.")?;
+            self.without_library(&self.copy()?)?;
+            return Ok(true);
+        }
+
+        let mut problem =
+            "The test must pass without faults before it can say anything about the library."
+                .to_owned();
+        if self.name == GUIDED {
+            problem += " See step 1 in analyses/README.md.";
+        } else if baseline.json["check"].is_string() {
+            let (copy, control) = self.copy_without_bug()?;
+            if self.splitbrain(&copy, FAULT_FREE)?.passed() {
+                self.passed(&format!(
+                    "The test fails even without faults, but not with {control}."
+                ))?;
+                self.without_library(&copy)?;
+                return Ok(false);
+            }
+            problem = format!("{problem} If the bug needs no faults, it must pass with {control}.");
+        }
+
+        (self.print)(&format!("\n{}\n\n", baseline.report))?;
+        bail!(Rejected(problem))
+    }
+
+    /// `copy` must pass as it is.
+    fn without_library(&self, copy: &Path) -> Result<()> {
+        let library = &self.settings.library;
+        self.packages(copy).disable_library()?;
+        if self.splitbrain(copy, FAULT_FREE)?.passed() {
             bail!(Rejected(format!(
                 "The test also passes when {library} is removed. Make your service use the copy that is installed in this directory."
             )));
@@ -109,19 +149,12 @@ impl Experiments<'_> {
             None => self.directory.join(BUG_REPORT),
         };
         let report = &fs::read(report).context("failed to read the run's bug report")?;
-        let (Settings { library, version, fixed, runs, .. }, copy) = (self.settings, self.copy()?);
-        let (control, advice) = if let Some(fixed) = fixed {
-            self.packages(&copy).install(fixed)?;
-            (
-                format!("{library} {fixed}"),
-                "The cause is probably in your own test: check the server's settings, and what the client reports.",
-            )
+        let Settings { library, version, fixed, runs, .. } = self.settings;
+        let (copy, control) = self.copy_without_bug()?;
+        let advice = if fixed.is_some() {
+            "The cause is probably in your own test: check the server's settings, and what the client reports."
         } else {
-            set_variable(&copy, "WORKAROUND")?;
-            (
-                "WORKAROUND=1".into(),
-                "To rule out a mistake in your test, make your service avoid the bug when that variable is set, or name a 'fixed' release in analysis.toml.",
-            )
+            "To rule out a mistake in your test, make your service avoid the bug when that variable is set, or name a 'fixed' release in analysis.toml."
         };
         ensure!(
             !self.still_fails(&copy, report)?,
@@ -195,8 +228,20 @@ impl Experiments<'_> {
         Ok(replay.finding().is_some() && replay.json["remarks"][0][0] != "replayed")
     }
 
+    /// Makes a copy that uses the fixed release or the workaround, and says which.
+    fn copy_without_bug(&self) -> Result<(PathBuf, String)> {
+        let copy = self.copy()?;
+        let Some(fixed) = &self.settings.fixed else {
+            set_variable(&copy, "WORKAROUND")?;
+            return Ok((copy, "WORKAROUND=1".into()));
+        };
+
+        self.packages(&copy).install(fixed)?;
+        Ok((copy, format!("{} {fixed}", self.settings.library)))
+    }
+
     /// Makes a fresh copy of the analysis for a control experiment.
-    fn copy(&self) -> Result<PathBuf> {
+    pub(super) fn copy(&self) -> Result<PathBuf> {
         let copy = self.directory.join(CONTROL);
         _ = fs::remove_dir_all(&copy);
         Sources::read(self.directory)?.write(&copy)?;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use splitbrain_builder::process::{self, Patience, UNHEARD};
 use splitbrain_builder::workspace;
 
@@ -90,13 +90,32 @@ impl Packages<'_> {
                 fs::write(package.join("package.json"), r#"{"exports": {}}"#)?;
             }
             Registry::Cargo => {
-                self.run(&format!("cargo remove --manifest-path Cargo.toml {library}"))?;
+                self.rename_dependency()?;
                 if self.build().is_err() {
                     fs::remove_dir_all(installed)?;
                 }
             }
         }
         Ok(())
+    }
+
+    /// Hides a crate from the learner's code. Removing it could change the features of the other
+    /// dependencies, and Cargo would then compile them again.
+    fn rename_dependency(&self) -> Result<()> {
+        let (library, file) = (&self.settings.library, self.directory.join("Cargo.toml"));
+        let mut manifest: toml::Table = splitbrain_runner::read_text(&file)?.parse()?;
+
+        let dependencies = manifest.get_mut("dependencies").and_then(toml::Value::as_table_mut);
+        let dependencies = dependencies.context("Cargo.toml has no dependencies")?;
+        let mut entry = match dependencies.remove(library) {
+            Some(toml::Value::Table(entry)) => entry,
+            Some(version) => toml::Table::from_iter([("version".into(), version)]),
+            None => bail!("Cargo.toml must depend on {library} under that name"),
+        };
+
+        entry.insert("package".into(), library.as_str().into());
+        dependencies.insert("disabled-by-splitbrain".into(), entry.into());
+        Ok(fs::write(file, manifest.to_string())?)
     }
 
     /// Fixes the guided analysis's bug in redis-py 4.5.1, and changes nothing else.

@@ -21,6 +21,9 @@ pub(super) struct Settings {
     pub(super) promise: String,
     pub(super) promise_url: String,
     pub(super) runs: u32,
+    /// Empty until the learner has opened an issue or a pull request.
+    #[serde(default)]
+    pub(super) upstream_url: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -44,10 +47,11 @@ impl Settings {
         Ok(settings)
     }
 
-    fn parse(text: &str) -> Result<Self> {
+    pub(super) fn parse(text: &str) -> Result<Self> {
         let settings: Self = toml::from_str(text)?;
-        let Self { library, registry, version, fixed, packages, promise, promise_url, runs } =
-            &settings;
+        let Self {
+            library, registry, version, fixed, packages, promise, promise_url, runs, ..
+        } = &settings;
         let consists_of = |text: &str, others: &str| {
             text.chars().all(|it| it.is_ascii_alphanumeric() || others.contains(it))
         };
@@ -88,6 +92,13 @@ impl Settings {
             "'promise-url' must link to the page that makes the promise"
         );
         ensure!((3..=1_000).contains(runs), "'runs' must be between 3 and 1000");
+
+        let upstream = &settings.upstream_url;
+        let is_link = upstream.starts_with("https://") && !upstream.contains(char::is_whitespace);
+        ensure!(
+            upstream.is_empty() || is_link,
+            "'upstream-url' must be an https link to your issue or pull request"
+        );
         Ok(settings)
     }
 
@@ -114,6 +125,7 @@ mod tests {
             ("4.5.5", "4.5.1", "must differ"),
             ("==4.0.3", "", "must have the form"),
             ("runs = 12", "runs = 1", "between 3"),
+            ("runs = 12", "runs = 12\nupstream-url = '#7'", "an https link"),
         ] {
             let error = Settings::parse(&guided().replace(old, new)).err().expect(new);
             assert!(error.to_string().contains(expected), "{error}");

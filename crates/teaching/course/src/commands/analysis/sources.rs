@@ -9,14 +9,17 @@ use pulldown_cmark::{Event, HeadingLevel, Parser, Tag, TagEnd};
 use splitbrain_core::Fingerprint;
 use walkdir::{DirEntry, WalkDir};
 
+use super::settings;
 use crate::commands::grading::foreign;
 use crate::commands::lab::paths;
 
 pub(crate) const WRITE_UP: &str = "README.md";
 pub(crate) const BUG_REPORT: &str = "bug-report.md";
 pub(super) const RESULT: &str = "result.json";
+/// The directory with a finding's reproduction and draft report.
+pub(super) const FOR_MAINTAINERS: &str = "for-maintainers";
 
-const GENERATED: [&str; 4] = ["__pycache__", "node_modules", "target", RESULT];
+const GENERATED: [&str; 5] = ["__pycache__", "node_modules", "target", RESULT, FOR_MAINTAINERS];
 const FILES_MAX: usize = 500;
 const BYTES_MAX: u64 = 16 << 20;
 
@@ -61,11 +64,17 @@ impl Sources {
         Ok(())
     }
 
-    /// Ignores Markdown, which doesn't affect the test, and line endings, which git may change.
+    /// Ignores line endings, which git may change, and what doesn't affect the test: Markdown, and
+    /// the link to an upstream issue.
     pub(super) fn hash(&self) -> String {
         let files = self.0.iter().filter(|(path, _)| path.extension().is_none_or(|it| it != "md"));
         let texts = files.flat_map(|(path, (contents, _))| {
-            [path.display().to_string(), String::from_utf8_lossy(contents).replace("\r\n", "\n")]
+            let mut text = String::from_utf8_lossy(contents).replace("\r\n", "\n");
+            if path == Path::new(settings::FILE) {
+                let lines = text.split_inclusive('\n');
+                text = lines.filter(|line| !line.starts_with("upstream-url")).collect();
+            }
+            [path.display().to_string(), text]
         });
         format!("{:016x}", Fingerprint::of(&Vec::from_iter(texts)).0)
     }
@@ -107,9 +116,25 @@ pub(super) fn section(markdown: &str, heading: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+
+    #[test]
+    fn reporting_a_bug_does_not_change_the_test() {
+        let root = tempfile::tempdir().unwrap();
+        let hash_after = |file: &str, text: &str| {
+            paths::write(&root.path().join(file), text).unwrap();
+            Sources::read(root.path()).unwrap().hash()
+        };
+
+        let original = hash_after(settings::FILE, "runs = 3\n");
+        assert_eq!(hash_after("for-maintainers/reproduce.py", "main()"), original);
+        assert_eq!(hash_after(settings::FILE, "runs = 3\nupstream-url = 'x'\n"), original);
+        assert_ne!(hash_after(settings::FILE, "runs = 4\n"), original);
+    }
+
     #[test]
     fn a_section_has_only_its_own_prose() {
         let text = "## Test\nx\n## result\r\n<!-- How? -->\nIt `hangs`\nforever.\n```\n## y\n```\n## Limits\nz";
-        assert_eq!(super::section(text, "Result"), "It hangs forever.");
+        assert_eq!(section(text, "Result"), "It hangs forever.");
     }
 }

@@ -72,6 +72,10 @@ pub(super) fn markdown(root: &Path, claims: &[Conclusion]) -> String {
         out.extend(
             finding.iter().map(|_| format!(", [bug report]({DIRECTORY}/{name}/{BUG_REPORT})")),
         );
+        if let Some(url) = analysis().ok().and_then(|analysis| analysis.upstream_url()) {
+            let url = text(&url);
+            _ = write!(out, "\n- **Reported upstream:** [{url}](<{url}>)");
+        }
         out += "\n\n";
     }
     out

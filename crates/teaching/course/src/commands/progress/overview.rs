@@ -8,7 +8,7 @@ use splitbrain_search::grade::Medal;
 use splitbrain_term::text::plural;
 
 use super::route::{self, Route};
-use crate::commands::analysis::{Analysis, DIRECTORY, GUIDED};
+use crate::commands::analysis::{Analysis, DIRECTORY};
 use crate::commands::lab::{Lab, paths};
 use crate::commands::shift;
 use crate::folder::Folder;
@@ -61,7 +61,7 @@ pub(crate) fn everything(lab: &Lab) -> String {
 }
 
 fn analyses(lab: &Lab) -> String {
-    let mut text = format!("\n  Find a real bug: splitbrain init {DIRECTORY}/{GUIDED}\n");
+    let mut text = format!("\n  Find a real bug: splitbrain init {DIRECTORY}\n");
     for analysis in Analysis::all(&lab.root) {
         let state = if analysis.completed().is_some() { "done" } else { "in progress" };
         _ = writeln!(text, "       {:<20} {state}", analysis.name);

@@ -1,6 +1,6 @@
 //! Decides what a learner does next: the next stop on the path, or the next exercise in a track.
 
-use crate::commands::analysis::{Analysis, DIRECTORY, GUIDED};
+use crate::commands::analysis::{Analysis, DIRECTORY};
 use crate::commands::lab::Lab;
 use crate::commands::shift::Shift;
 use crate::folder::Folder;
@@ -58,9 +58,7 @@ pub(crate) fn is_open(lab: &Lab, stop: Stop) -> bool {
     match stop {
         Stop::Lesson(folder) => lab.is_open(folder),
         Stop::Shift(earlier) => !shift(lab, earlier).is_some_and(|shift| shift.is_ended()),
-        Stop::Analysis => {
-            Analysis::all(&lab.root).iter().all(|analysis| analysis.completed().is_none())
-        }
+        Stop::Analysis => !Analysis::all(&lab.root).iter().any(Analysis::ends_path),
     }
 }
 
@@ -76,7 +74,7 @@ pub(crate) fn command(stop: Stop) -> String {
     match stop {
         Stop::Lesson(folder) => format!("splitbrain watch {}", folder.name),
         Stop::Shift(_) => "splitbrain watch shift".into(),
-        Stop::Analysis => format!("splitbrain init {DIRECTORY}/{GUIDED}"),
+        Stop::Analysis => format!("splitbrain init {DIRECTORY}"),
     }
 }
 

@@ -6,8 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use crate::commands::analysis::{DIRECTORY, GUIDED};
-use crate::commands::init;
+use crate::commands::analysis;
 use crate::commands::lab::Lab;
 use crate::commands::progress::route;
 use crate::folder::Folder;
@@ -38,9 +37,9 @@ pub(super) fn start_shift(splitbrain: &Path) -> Result<u8> {
         .with_context(|| format!("failed to start {}", splitbrain.display()))
 }
 
-/// Creates the guided analysis, and says how to work on it.
+/// Lists the libraries that the learner can test.
 pub(super) fn start_analysis() -> Result<u8> {
-    init(&Path::new(DIRECTORY).join(GUIDED))
+    analysis::offer()
 }
 
 fn to_lesson(current: &Folder, next: &Folder) -> String {
