@@ -31,7 +31,8 @@ class Operation:
 
 
 class Clients:
-    def __init__(self, programs: Programs) -> None:
+    def __init__(self, programs: Programs, request_limits: dict[str, int]) -> None:
+        self.request_limits = request_limits
         self.history: list[Operation] = []
         self.output = b""
         self.running = {one: programs.spawn(self.run_client(one)) for one in programs.clients}
@@ -52,9 +53,13 @@ class Clients:
                 await self.read_operations(client)
             return
 
+        remaining = self.request_limits.get(client.name, math.inf)
         for number in itertools.count(1):
             ids = {"unique": f"{client.name}-{number}", "uuid": str(uuid.uuid4())}
             for request in client.settings["requests"]:
+                if remaining == 0:
+                    return
+                remaining -= 1
                 await self.send(client, {**client.settings, **request}, ids)
                 await asyncio.sleep(0.03)
 

@@ -12,9 +12,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from .network import Connection, Network
-from .plan import Call, CannotRun, Fault
+from .plan import Call, Fault
 from .programs import Instance, Programs
 from .waiting import START_SECONDS, later, wait_until
+
+
+class MissedCall(Exception):
+    """The call that should have triggered a fault was never made."""
 
 
 @dataclass
@@ -68,7 +72,7 @@ class Injector:
         self.triggers.append(trigger)
         outage = max(0, self.faults_end - time.monotonic())
         if not await wait_until(trigger.fired.is_set, outage + START_SECONDS):
-            raise CannotRun(f"the proxy never saw {call.caller} send {' '.join(call.words)}")
+            raise MissedCall(f"the proxy never saw {call.caller} send {' '.join(call.words)}")
 
     async def intercept(self, connection: Connection, message: bytes, is_request: bool) -> bytes:
         fault = self.due(connection, message, is_request)

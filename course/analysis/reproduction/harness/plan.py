@@ -50,6 +50,8 @@ class Test:
     checks: dict[str, Table] = field(default_factory=dict)
     setup: dict[str, Table] = field(default_factory=dict)
     env: dict[str, str] = field(default_factory=dict)
+    # How many requests each client sent in the simulation. The first attempt sends no more.
+    request_limits: dict[str, int] = field(default_factory=dict)
     # Whether requests that keep failing after the faults count as the failure.
     must_recover: bool = False
     # Whether the programs avoid the bug when WORKAROUND is set.

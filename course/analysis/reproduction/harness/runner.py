@@ -9,11 +9,12 @@ import signal
 import sys
 import tempfile
 import time
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from .checks import check_with_retries
 from .clients import Clients
-from .faults import Injector
+from .faults import Injector, MissedCall
 from .network import Network
 from .plan import CannotRun, Fault, Test
 from .programs import Programs
@@ -23,6 +24,15 @@ NOT_REPRODUCED, REPRODUCED, COULD_NOT_RUN = 0, 10, 125
 ATTEMPTS = 4
 # A busy disk would stall the servers, like a fault that nobody has injected.
 IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+
+
+@dataclass
+class Attempt:
+    test: Test
+    faults: list[Fault]
+    skipped_calls: int = 0
+    request_limits: dict[str, int] = field(default_factory=dict)
+    env: dict[str, str] = field(default_factory=dict)
 
 
 def main(test: Test) -> None:
@@ -49,47 +59,59 @@ def main(test: Test) -> None:
 
 
 async def reproduce(test: Test, options: argparse.Namespace) -> tuple[int, str]:
-    async def attempt(title: str, faults: list[Fault], skipped: int = 0, **env: str) -> str | None:
-        with tempfile.TemporaryDirectory(dir=IN_MEMORY) as directory:
-            os.chmod(directory, 0o711)
-            programs = Programs(test, env, directory, options.verbose)
-            network = Network(programs)
-            try:
-                problem = await run(Injector(programs, network), faults, skipped, options.wait)
-            finally:
-                for connection in network.connections:
-                    connection.cut()
-                await programs.stop()
-
-        print(f"{title}: {problem or 'passed'}", flush=True)
-        return problem
-
-    if test.faults and await attempt("Without faults", []):
+    if test.faults and await report("Without faults", Attempt(test, faults=[]), options):
         return NOT_REPRODUCED, "Not reproduced: the test also fails without the faults."
 
     # Real timing differs from run to run, so each attempt aims at a later call.
-    for skipped in range(ATTEMPTS):
-        if await attempt(f"Attempt {skipped + 1}", test.faults, skipped):
+    attempts = [Attempt(test, test.faults, skipped_calls) for skipped_calls in range(ATTEMPTS)]
+    if test.request_limits:
+        attempts = [replace(attempts[0], request_limits=test.request_limits), *attempts[:-1]]
+
+    for number, attempt in enumerate(attempts, 1):
+        if await report(f"Attempt {number}", attempt, options):
             break
     else:
         return NOT_REPRODUCED, f"Not reproduced in {ATTEMPTS} attempts."
 
-    title = "With WORKAROUND=1"
-    try:
-        if test.has_workaround and await attempt(title, test.faults, skipped, WORKAROUND="1"):
-            return NOT_REPRODUCED, "Not reproduced: the test also fails with the workaround."
-    except CannotRun as error:
-        # A workaround may avoid the very call that a fault is waiting for.
-        print(f"{title}: not tested, because {error}")
+    controls = {}
+    if attempt.faults and attempt.request_limits:
+        controls["The same requests without faults"] = replace(attempt, faults=[])
+    if test.has_workaround:
+        controls["With WORKAROUND=1"] = replace(attempt, env={"WORKAROUND": "1"})
+
+    for title, control in controls.items():
+        if await report(title, control, options):
+            return NOT_REPRODUCED, "Not reproduced: a run that should pass fails too."
     return REPRODUCED, "Reproduced."
 
 
-async def run(injector: Injector, faults: list[Fault], skipped: int, wait: float) -> str | None:
-    """Runs the test once, and returns what went wrong, if anything did."""
-    programs, test = injector.programs, injector.programs.test
+async def report(title: str, attempt: Attempt, options: argparse.Namespace) -> bool:
+    """Runs the test on fresh servers, prints the result, and returns whether it failed."""
+    with tempfile.TemporaryDirectory(dir=IN_MEMORY) as directory:
+        os.chmod(directory, 0o711)
+        programs = Programs(attempt.test, attempt.env, directory, options.verbose)
+        network = Network(programs)
+
+        try:
+            problem = await run(attempt, Injector(programs, network), options.wait)
+        except MissedCall as error:
+            print(f"{title}: not tested, because {error}", flush=True)
+            return False
+        finally:
+            for connection in network.connections:
+                connection.cut()
+            await programs.stop()
+
+    print(f"{title}: {problem or 'passed'}", flush=True)
+    return problem is not None
+
+
+async def run(attempt: Attempt, injector: Injector, wait: float) -> str | None:
+    """Returns what went wrong, if anything did."""
+    programs, test, faults = injector.programs, attempt.test, attempt.faults
     await programs.start_machines()
-    clients = Clients(programs)
-    await injector.inject(faults, skipped)
+    clients = Clients(programs, attempt.request_limits)
+    await injector.inject(faults, attempt.skipped_calls)
 
     faults_ended = time.monotonic()
     await asyncio.sleep(1 if faults else 3)

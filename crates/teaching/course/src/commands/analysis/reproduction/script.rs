@@ -81,8 +81,13 @@ pub(crate) fn script(system_toml: &str, failure: &Failure<'_>) -> Result<String>
     }
 
     _ = writeln!(text, "    faults={},", multiline(('[', ']'), faults(failure.recipe)?, 4));
+
+    // Clients that stop early would look like a system that never recovers.
+    let request_limits = &failure.recipe["calls"];
     if failure.check.is_none() {
         text += "    must_recover=True,\n";
+    } else if request_limits.as_object().is_some_and(|limits| !limits.is_empty()) {
+        _ = writeln!(text, "    request_limits={},", python(request_limits));
     }
     if failure.has_workaround {
         text += "    has_workaround=True,\n";
@@ -229,6 +234,9 @@ fn trigger(when: &Value) -> Result<String> {
 fn call(name: &str, nth: &Value) -> Option<String> {
     let (programs, signature) = name.split_once(": ")?;
     let (caller, callee) = programs.split_once(" → ")?;
+
+    // A transaction without a write is named `EXEC of`.
+    let signature = signature.strip_suffix(" of").unwrap_or(signature);
     let (request, last_write) = signature.split_once(" of ").unwrap_or((signature, ""));
 
     // `*` stands for an ID, and `#1f2e` for a script. Neither is on the wire.
@@ -323,11 +331,13 @@ mod tests {
             fault("crash", json!({ "at_ms": 250 }), json!({ "machine": "db" }), 2),
         ];
 
-        let script = generate(SYSTEM, &json!({ "faults": faults, "hit": [0, 2, 3] })).unwrap();
+        let recipe = json!({ "faults": faults, "hit": [0, 2, 3], "calls": { "client": 4 } });
+        let script = generate(SYSTEM, &recipe).unwrap();
         let script = Vec::from_iter(script.split_whitespace()).join(" ");
         for expected in [
             r#""db": {"preset": "redis"}"#,
             r#""repeat": True"#,
+            r#"request_limits={"client": 4}"#,
             r#"setup={ "schema": {"run": "./schema"}, "rows": {"run": "./rows"}, }"#,
             r#"checks={ "stored": {"run": "./stored"}, }"#,
             r#"response=Call("app", "db", ["EXEC"], nth=2, preceded_by=["SET", "user:", ":name"]), )"#,
@@ -337,6 +347,12 @@ mod tests {
             assert!(script.contains(expected), "{expected} is not in {script}");
         }
         assert!(!script.contains("must_recover"), "{script}");
+    }
+
+    #[test]
+    fn a_read_only_transaction_is_found_by_its_commit() {
+        let expected = r#"Call("app", "db", ["EXEC"], nth=1)"#;
+        assert_eq!(call("app → db: EXEC of", &json!(1)).as_deref(), Some(expected));
     }
 
     #[test]
