@@ -30,7 +30,7 @@ const AUTHORITY: [&str; 14] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 32] = [
+const IO_CRATES: [&str; 33] = [
     "crates/services/images/",
     "crates/services/machine/",
     "crates/services/stack/",
