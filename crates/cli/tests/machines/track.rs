@@ -94,7 +94,7 @@ fn the_tests_in_the_starters_pass() {
 
 #[test]
 fn a_second_lab_compiles_only_its_own_code() {
-    let build = "env -u CARGO_TARGET_DIR cargo build --locked --bin charge 2> build.txt";
+    let build = "env -u CARGO_TARGET_DIR cargo build --color=never --bin charge 2> build.txt";
     let [first, second] = ["track-first-lab", "track-second-lab"].map(|it| lab(it).join("shop"));
     sh(&first, build);
     sh(&second, build);
