@@ -46,6 +46,8 @@ mod network;
 mod node_lines;
 #[path = "machines/outside_servers.rs"]
 mod outside_servers;
+#[path = "machines/power_cuts.rs"]
+mod power_cuts;
 #[path = "machines/python_lines.rs"]
 mod python_lines;
 #[path = "machines/races.rs"]

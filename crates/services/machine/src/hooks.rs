@@ -28,7 +28,7 @@ pub struct StackFrame {
 /// A connection's client machine, and that machine's number for it.
 pub type ConnectionKey = (u16, u32);
 
-/// The code that is about to write some bytes of an outgoing connection. A write can be cut short,
+/// The code that is about to write some bytes of a connection. A write can be cut short,
 /// so this replaces all earlier origins from its first byte on.
 #[derive(Serialize, Deserialize)]
 pub struct Origin {
@@ -49,6 +49,10 @@ pub struct Waiting {
 pub enum Observation {
     /// `request` is the incoming connection on whose behalf the program writes.
     Write { connection: ConnectionKey, origin: Origin, request: Option<ConnectionKey> },
+    /// A Rust program is about to write to an incoming connection.
+    Response { connection: ConnectionKey, origin: Origin },
+    /// A Rust program is printing the message of a panic in this code.
+    Panic(Vec<StackFrame>),
     /// Most of the application is in the installed package with this directory.
     Application(String),
 }

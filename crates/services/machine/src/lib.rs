@@ -21,6 +21,7 @@
 mod cluster;
 pub mod confinement;
 pub mod container;
+pub mod damage;
 pub mod folders;
 pub mod hooks;
 pub mod inputs;

@@ -41,6 +41,7 @@ use std::process::{Command, ExitCode};
 use anyhow::{Context, Result, anyhow};
 use splitbrain_core::{DiskLoss, Rng};
 
+use crate::damage::Damage;
 use crate::stage;
 use crate::wire::{self, Input, MachineEvent, Order, Program, Report, Setup, What};
 pub use affinity::Core;
@@ -130,7 +131,7 @@ impl Supervisor {
                 report.is_busy = self.scheduler.is_busy;
             }
             What::Crash { undone, loss } => {
-                report.lost = self.crash(undone, loss)?;
+                (report.lost, report.damage) = self.crash(undone, loss)?;
                 // Its locks and sockets are gone.
                 self.scheduler.has_run = true;
             }
@@ -282,8 +283,8 @@ impl Supervisor {
         Ok(launcher::container_command(&self.setup, root, program, words))
     }
 
-    /// Kills all processes. Returns the number of lost writes.
-    fn crash(&mut self, undone: u32, loss: DiskLoss) -> Result<u32> {
+    /// Kills all processes. Returns the number of lost writes, and what they were.
+    fn crash(&mut self, undone: u32, loss: DiskLoss) -> Result<(u32, Damage)> {
         let kernel = &mut self.kernel;
         kernel.threads.kill_all()?;
         kernel.timers = Timers::default();
@@ -297,7 +298,11 @@ impl Supervisor {
         if loss != DiskLoss::KeepAll {
             namespaces::clear_shared_directories()?;
         }
-        let lost = kernel.disk.crash(undone, loss, kernel.clock.now)?;
+        let name = |path: &Path| {
+            let path = kernel.roots.for_programs(path);
+            path.strip_prefix(wire::DISK).unwrap_or(&path).display().to_string()
+        };
+        let lost = kernel.disk.crash(undone, loss, kernel.clock.now, &name)?;
         if loss != DiskLoss::KeepAll {
             for (limit, file) in kernel.disk.untested_files() {
                 kernel.effects.push(MachineEvent::NotTested(limit, file.display().to_string()));

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
 use crate::container::{Process, Progress, Root};
+use crate::damage::Damage;
 use crate::hooks::{Hooks, Observation, StackFrame, TerminalRequest, Waiting};
 use crate::inputs::FileInput;
 use crate::network_view::NetworkView;
@@ -186,6 +187,7 @@ pub struct Report {
     pub is_busy: bool,
     /// The number of writes that a crash lost.
     pub lost: u32,
+    pub damage: Damage,
     /// Whether an interactive program is blocked in a read of its stdin.
     pub awaits_input: bool,
     /// The host's files that programs have started to use since the last report.

@@ -6,6 +6,7 @@ mod entry;
 pub mod footprint;
 pub mod lists;
 pub mod logs;
+mod power_cuts;
 pub mod snapshot;
 mod steps;
 mod transactions;
@@ -16,7 +17,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::sync::Arc;
 
-pub use details::{ChangeKind, ColumnChange, Frame, RowChange, Waiter, hide_column};
+pub use details::{ChangeKind, ColumnChange, Frame, Panic, RowChange, Waiter, hide_column};
 pub use entry::{
     DeployEvent, Ending, Entry, EntryKind, ExitCause, FailoverCause, FaultEffect, Links,
     MessageKind, TrialEvent,
@@ -38,6 +39,7 @@ use typed_index_collections::TiVec;
 
 use lists::ListProgress;
 use logs::{Log, LogFiles};
+pub use power_cuts::PowerCut;
 pub use transactions::Transactions;
 
 /// What a caller got if it gave up waiting.
@@ -86,6 +88,10 @@ pub struct Record {
     pub deploy: Vec<StepReport>,
     /// Where the programs were waiting when a hang was detected.
     pub waiting: Vec<Waiter>,
+    /// The power cuts that have discarded something, in order.
+    pub power_cuts: Vec<PowerCut>,
+    /// The panics whose source lines are known, in order.
+    pub panics: Vec<Panic>,
     /// How often a debugger has prompted the user.
     pub breakpoints: u64,
     /// Whether its steps have no numbers, because `replay --at` would stop in a different run.
@@ -174,6 +180,8 @@ pub struct Call {
     pub parent: Option<CallId>,
     /// The user's code that made it, starting with the innermost function.
     pub frames: Vec<Frame>,
+    /// The same for the code that sent its response, which is only known for a Rust server.
+    pub response_frames: Vec<Frame>,
     /// The rows that it committed.
     pub changes: Vec<RowChange>,
 }
@@ -520,6 +528,7 @@ impl Record {
         }
         rows.into_iter().for_each(|it| it.hide_secrets(&self.secrets));
         texts.into_iter().for_each(|text| self.secrets.hide(text));
+        self.power_cuts.iter_mut().for_each(|cut| cut.hide_secrets(&self.secrets));
         for value in values {
             let mut text = value.to_string();
             self.secrets.hide(&mut text);

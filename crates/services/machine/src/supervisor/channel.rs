@@ -10,15 +10,17 @@ mod python;
 mod terminal;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use anyhow::{Context, Result};
+use nix::libc;
 use syscalls::Sysno;
 
 use super::abi::{int, size};
 use super::kernel::Kernel;
 use super::syscall;
-use super::tracee::{Call, Freeze, Hook, IfMapped, State, Tid, procfs};
-use crate::hooks::{Hooks, Observation, Origin, StackFrame, Waiting};
+use super::tracee::{Call, Freeze, Hook, IfMapped, Native, State, Tid, procfs};
+use crate::hooks::{ConnectionKey, Hooks, Observation, Origin, StackFrame, Waiting};
 use crate::wire::MachineEvent;
 use message::{Message, Write};
 use python::Python;
@@ -29,6 +31,7 @@ const DESCRIPTOR: i32 = 1_999_999;
 const MESSAGE_MAX: u64 = 1 << 20;
 /// How many bytes of a Rust program's write are compared with its queued requests.
 const INSPECTED_MAX: usize = 4 << 20;
+const PANIC_HEADING_MAX: usize = 512;
 
 #[derive(Default)]
 pub(super) struct Channel {
@@ -88,26 +91,34 @@ impl Channel {
         Ok(true)
     }
 
-    /// Reports the origin of a call that is about to write to an outgoing connection.
+    /// Reports the origin of a call that is about to write to a connection, or to print a panic.
     pub(super) fn before_call(&mut self, kernel: &mut Kernel, call: &Call) -> Result<()> {
-        if call.is_first_attempt
-            && !self.is_stopped
-            && hook_of(kernel, call.tid) != Hook::Reporting
-            && let Some((socket, length)) = syscall::tcp_write(kernel, call)
-            && let Some((connection, offset)) = kernel.network.write_position(socket)
-        {
-            let bytes = offset..offset.saturating_add(length);
-            let origins = match &mut kernel.threads.native {
-                Some(native) if native.knows(call.pid) => {
-                    let data = syscall::bytes_to_write(call, INSPECTED_MAX).unwrap_or_default();
-                    native.origins(call, connection, bytes, &data)?
-                }
-                _ => vec![(bytes, self.origin_of(kernel, call.tid)?)],
-            };
-            for (bytes, frames) in origins {
-                let origin = Origin { bytes, is_plaintext: false, frames };
-                report(kernel, Observation::Write { connection, origin, request: None });
+        let is_reporting = hook_of(kernel, call.tid) == Hook::Reporting;
+        if !call.is_first_attempt || self.is_stopped || is_reporting {
+            return Ok(());
+        }
+
+        let Some((socket, length)) = syscall::tcp_write(kernel, call) else {
+            return report_panic(kernel, call);
+        };
+        let Some((connection, offset)) = kernel.network.write_position(socket) else {
+            return Ok(());
+        };
+        let bytes = offset..offset.saturating_add(length);
+        if kernel.network.is_incoming(connection) {
+            return report_response(kernel, call, connection, bytes);
+        }
+
+        let origins = match native_of(kernel, call) {
+            Some(native) => {
+                let data = syscall::bytes_to_write(call, INSPECTED_MAX).unwrap_or_default();
+                native.origins(call, connection, bytes, &data)?
             }
+            None => vec![(bytes, self.origin_of(kernel, call.tid)?)],
+        };
+        for (bytes, frames) in origins {
+            let origin = Origin { bytes, is_plaintext: false, frames };
+            report(kernel, Observation::Write { connection, origin, request: None });
         }
         Ok(())
     }
@@ -206,6 +217,37 @@ fn on_send(kernel: &mut Kernel, write: Write) -> Result<()> {
     kernel.network.drain_outbox(&mut kernel.effects)?;
     report(kernel, Observation::Write { connection, origin, request });
     Ok(())
+}
+
+fn report_response(
+    kernel: &mut Kernel,
+    call: &Call,
+    connection: ConnectionKey,
+    bytes: Range<u64>,
+) -> Result<()> {
+    let Some(native) = native_of(kernel, call) else { return Ok(()) };
+
+    let origin = Origin { bytes, is_plaintext: false, frames: native.origin_of_response(call)? };
+    report(kernel, Observation::Response { connection, origin });
+    Ok(())
+}
+
+/// The message only has a relative path, which may be a library's. The stack has the user's line.
+fn report_panic(kernel: &mut Kernel, call: &Call) -> Result<()> {
+    let is_stderr = int(call.args[0]) == libc::STDERR_FILENO;
+    let Some(native) = native_of(kernel, call).filter(|_| is_stderr) else { return Ok(()) };
+
+    let output = syscall::bytes_to_write(call, PANIC_HEADING_MAX).unwrap_or_default();
+    if String::from_utf8_lossy(&output).contains("panicked at") {
+        let frames = native.origin_of_panic(call)?;
+        report(kernel, Observation::Panic(frames));
+    }
+    Ok(())
+}
+
+/// Returns `None` unless a Rust program with line tables has made the call.
+fn native_of<'a>(kernel: &'a mut Kernel, call: &Call) -> Option<&'a mut Native> {
+    kernel.threads.native.as_mut().filter(|native| native.knows(call.pid))
 }
 
 fn report(kernel: &mut Kernel, observation: Observation) {

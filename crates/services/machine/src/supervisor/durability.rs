@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use super::fs::{Change, FileId, Naming, Scope};
 use super::kernel::Kernel;
 use super::storage::{Client, Request};
+use super::tracee::Call;
 use super::tracee::procfs::fd_path;
 use crate::shared_files::Notice;
 use crate::wire::MachineEvent;
@@ -50,14 +51,23 @@ impl Kernel {
     }
 
     /// Logs a change once its call has succeeded.
-    pub(super) fn record(&mut self, pending: Pending, files: Vec<FileId>) -> Result<()> {
+    pub(super) fn record(
+        &mut self,
+        call: &Call,
+        pending: Pending,
+        files: Vec<FileId>,
+    ) -> Result<()> {
         self.effects.push(MachineEvent::Writes(1));
 
         match (pending, &self.storage) {
             (Pending::Own(change), _) => {
                 let inodes = files.iter().map(|file| file.inode).collect();
+                let stack = match &mut self.threads.native {
+                    Some(native) => native.origin_of_change(call)?,
+                    None => Vec::new(),
+                };
                 self.disk
-                    .record(change, inodes, self.clock.now)
+                    .record(change, inodes, stack, self.clock.now)
                     .context("failed to read a mapped file")
             }
             (Pending::Shared, Some(storage)) => storage.tell(&Request::Record(files), None),

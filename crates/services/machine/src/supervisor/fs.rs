@@ -9,6 +9,7 @@ mod mounts;
 mod overlay;
 mod roots;
 mod sparse;
+mod survey;
 mod trust;
 mod undo;
 

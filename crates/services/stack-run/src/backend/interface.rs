@@ -8,6 +8,7 @@ use anyhow::Result;
 use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 use splitbrain_machine::container::{LifecycleHooks, Process, Progress, Readiness, Root, User};
+use splitbrain_machine::damage::Damage;
 use splitbrain_machine::hooks::{Hooks, Origin, StackFrame, Waiting};
 use splitbrain_machine::shared_files::FileChange;
 pub(crate) use splitbrain_machine::wire::Kind as Packet;
@@ -295,8 +296,8 @@ pub enum Event {
     Denied(HostId, String),
     /// Whether the program succeeded, and its exit status in words.
     Exited(HostId, bool, String),
-    /// A power cut discarded this many writes.
-    WritesLost(HostId, u32),
+    /// A power cut discarded this many writes, on the host's own disk and in its shared storage.
+    WritesLost(HostId, u32, Vec<Damage>),
     /// A power cut could not affect this file.
     WritesKept(HostId, PowerCutLimit, String),
     /// A write failed because the disk is full.
@@ -330,6 +331,10 @@ pub enum Event {
 pub enum HookEvent {
     /// `request` is the incoming connection on whose behalf the caller is about to write.
     Write { host: HostId, connection: ConnectionId, origin: Origin, request: Option<ConnectionId> },
+    /// The callee is about to write to this connection.
+    Response { host: HostId, connection: ConnectionId, origin: Origin },
+    /// A Rust program has panicked in this code.
+    Panic { host: HostId, frames: Vec<StackFrame> },
     /// Most of the application is in the installed package with this directory.
     Application(PathBuf),
     /// A debugger has asked the user for a command.

@@ -363,17 +363,23 @@ impl<'a> Simulated<'a> {
 
     fn crash(&mut self, host: HostId, loss: DiskLoss) {
         let mut report = self.ask(host, What::Crash { undone: 0, loss });
+        let mut damage = vec![report.damage];
         if loss != DiskLoss::KeepAll && self.storage.computer(self.system).contains(&host) {
             let shared = self.storage.cut_power(self.now, loss);
             let shared = self.or_fail(host, shared);
             report.lost += shared.lost;
+            damage.push(shared.damage);
             report.effects.extend(shared.effects);
         }
 
         let Host { wake, syncs, is_paused, .. } = &mut self.hosts[host];
         (*wake, *syncs, *is_paused) = Default::default();
         self.hosts[host].served.clear();
-        self.events.extend((report.lost > 0).then_some(Event::WritesLost(host, report.lost)));
+        self.events.extend((report.lost > 0).then_some(Event::WritesLost(
+            host,
+            report.lost,
+            damage,
+        )));
         for effect in report.effects {
             if matches!(effect, MachineEvent::Broken(_) | MachineEvent::NotTested(..)) {
                 let event = self.event(host, effect);
@@ -402,14 +408,7 @@ impl<'a> Simulated<'a> {
                 let connection = *self.hosts[host].served.get(&thread)?;
                 Event::TimeSlice(TimeSlice { host, connection, time_us, has_unsent_data })
             }
-            MachineEvent::Observed(Observation::Write { connection, origin, request }) => {
-                let connection = *self.numbers.get(&connection)?;
-                let request = request.and_then(|it| self.numbers.get(&it).copied());
-                Event::Hook(HookEvent::Write { host, connection, origin, request })
-            }
-            MachineEvent::Observed(Observation::Application(directory)) => {
-                Event::Hook(HookEvent::Application(directory.into()))
-            }
+            MachineEvent::Observed(observation) => Event::Hook(self.hook_event(host, observation)?),
             MachineEvent::Listens(port) if port == self.ports(host)[0] => Event::Listening(host),
             MachineEvent::Listens(port) => {
                 self.hosts[host].other_port.get_or_insert(port);
@@ -439,6 +438,22 @@ impl<'a> Simulated<'a> {
             MachineEvent::Unsupported(why) | MachineEvent::Broken(why) => {
                 Event::Failed(host, CALL, why)
             }
+        })
+    }
+
+    fn hook_event(&self, host: HostId, observation: Observation) -> Option<HookEvent> {
+        let find = |connection| self.numbers.get(&connection).copied();
+
+        Some(match observation {
+            Observation::Write { connection, origin, request } => {
+                let (connection, request) = (find(connection)?, request.and_then(find));
+                HookEvent::Write { host, connection, origin, request }
+            }
+            Observation::Response { connection, origin } => {
+                HookEvent::Response { host, connection: find(connection)?, origin }
+            }
+            Observation::Panic(frames) => HookEvent::Panic { host, frames },
+            Observation::Application(directory) => HookEvent::Application(directory.into()),
         })
     }
 

@@ -112,6 +112,7 @@ fn call(system: &System, request: &str, result: &str, sent: u64, latency: u64) -
         final_effect: None,
         ended: (result != "open").then_some(sent + latency),
         frames: Vec::new(),
+        response_frames: Vec::new(),
         changes: Vec::new(),
         is_delivered: outcome.is_some(),
         parent: None,

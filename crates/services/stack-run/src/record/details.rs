@@ -43,6 +43,15 @@ pub struct Waiter {
     pub frames: Vec<Frame>,
 }
 
+/// A panic in a Rust program.
+#[derive(Clone)]
+pub struct Panic {
+    pub at: u64,
+    pub host: HostId,
+    /// The innermost comes first.
+    pub frames: Vec<Frame>,
+}
+
 /// A row that a commit changed. The field names are part of the JSON output.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct RowChange {

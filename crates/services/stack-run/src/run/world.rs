@@ -36,6 +36,7 @@ use output::{Output, Stream};
 use processes::ProcessTimer;
 use requests::OwnRequests;
 pub use requests::Tap;
+use splitbrain_machine::damage::Damage;
 use splitbrain_machine::wire::PowerCutLimit;
 use splitbrain_stack_model::config::{Container, Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
@@ -49,7 +50,7 @@ use typed_index_collections::TiVec;
 use super::result::{Halt, Warning};
 use crate::backend::hooks::Purpose;
 use crate::backend::{Backend, Event, HookEvent, RawRequest};
-use crate::record::{Call, EntryKind, Record, WebhookId};
+use crate::record::{Call, EntryKind, PowerCut, Record, WebhookId};
 
 const WARNINGS_MAX: usize = 20;
 
@@ -280,7 +281,7 @@ impl<'a> World<'a> {
             Event::Bypassed(host, address) => self.on_bypass(host, address),
             Event::FileChanged(path) => self.on_file_change(&path),
             Event::Denied(host, what) => self.record.denials.entry(host).or_default().push(what),
-            Event::WritesLost(host, count) => self.record.log(host, EntryKind::WritesLost(count)),
+            Event::WritesLost(host, count, damage) => self.on_writes_lost(host, count, damage),
             Event::WritesKept(host, limit, file) => self.on_writes_kept(host, limit, file.as_ref()),
             Event::Warning(host, text) => {
                 if self.warnings.len() < WARNINGS_MAX {
@@ -299,11 +300,28 @@ impl<'a> World<'a> {
 
     fn on_hook_event(&mut self, event: HookEvent) {
         let writer = match event {
-            HookEvent::Write { host, .. } => Some(host),
+            HookEvent::Write { host, .. }
+            | HookEvent::Response { host, .. }
+            | HookEvent::Panic { host, .. } => Some(host),
             HookEvent::Application(_) | HookEvent::Prompted => None,
         };
         let container = writer.and_then(|host| self.container(host));
-        self.origins.on_event(&mut self.record, &self.calls, container, event);
+        let now = self.now();
+        self.origins.on_event(&mut self.record, &self.calls, container, event, now);
+    }
+
+    fn on_writes_lost(&mut self, host: HostId, count: u32, disks: Vec<Damage>) {
+        self.record.log(host, EntryKind::WritesLost(count));
+        if !self.record.has_begun {
+            return;
+        }
+
+        let (at, container) = (self.record.now, self.container(host));
+        for damage in disks.into_iter().filter(|damage| !damage.is_empty()) {
+            let stacks = damage.stacks.iter().map(|it| self.origins.own_frames(container, it));
+            let stacks = stacks.collect();
+            self.record.power_cuts.push(PowerCut { at, host, damage, stacks });
+        }
     }
 
     fn on_bypass(&mut self, host: HostId, address: SocketAddr) {

@@ -5,6 +5,7 @@ use std::path::Path;
 use splitbrain_term::text::shown;
 
 use super::code::Code;
+use super::power_cuts::PowerCuts;
 use super::rows::Formatter;
 use super::screen::timeline_lines;
 use super::verdict::Verdict;
@@ -19,7 +20,8 @@ pub(crate) fn annotations(verdict: &Verdict<'_>, workspace: &Path) -> String {
 fn annotation(verdict: &Verdict<'_>, workspace: &Path) -> Option<String> {
     let (result, failure) = verdict.failure()?;
     let formatter = Formatter::new(verdict.system, result);
-    let frame = Code::new(&formatter, failure).frame()?;
+    let lost_change = PowerCuts::new(&formatter, failure).frame();
+    let frame = lost_change.or_else(|| Code::new(&formatter, failure).frame())?;
     let is_copy = verdict.system.name_in_image(&frame.path).is_some();
     let path =
         if is_copy { verdict.system.directory.join(&frame.file) } else { frame.path.clone() };

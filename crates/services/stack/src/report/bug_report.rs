@@ -27,6 +27,7 @@ use splitbrain_term::text::{shown, wrapped};
 use super::code::Code;
 use super::layout::lines;
 use super::operations;
+use super::power_cuts::PowerCuts;
 use super::rows::{Formatter, Item, Row, RowKind};
 use super::timeline::timeline;
 use super::verdict::Verdict;
@@ -39,6 +40,7 @@ pub(super) const LOG_ROWS: usize = 150;
 
 const ROWS: usize = 24;
 const CODE_LINES: u32 = 13;
+const LOSS_LINES: usize = 40;
 const COLUMNS: usize = 120;
 const RECIPE_LANGUAGE: &str = "json splitbrain-recipe";
 
@@ -73,6 +75,7 @@ pub(super) fn render(
             "Timeline",
             report.timeline() + &details("Event log", &block("text", &report.redact(listing))),
         ),
+        ("Lost changes", report.losses()),
         ("Code", report.code()),
         ("Versions", system.versions.get_or_init(|| Versions::find(system).markdown()).clone()),
         (
@@ -257,6 +260,19 @@ impl Report<'_> {
              marks a fault, exit or recovery.\n\n{}{}",
             block("text", &lines.join("\n")),
             block("mermaid", &diagram::mermaid(self.system, &self.result.record, &self.rows)),
+        )
+    }
+
+    fn losses(&self) -> String {
+        let formatter = Formatter::new(self.system, self.result);
+        let lines = PowerCuts::new(&formatter, self.failure).lines(LOSS_LINES, COLUMNS);
+        if lines.is_empty() {
+            return String::new();
+        }
+
+        format!(
+            "A simulated power cut discards changes that have not been synced to the disk.\n\n{}",
+            block("text", &self.redact(&lines.join("\n"))),
         )
     }
 

@@ -1,20 +1,22 @@
-//! Points a report at the user's code: the decisive call, and the lines at which a hang waits.
+//! Points a report at the user's code: the decisive call, a server's responses and panics, and the
+//! lines at which a hang waits.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use splitbrain_core::SharedSort;
-use splitbrain_stack_model::config::Role;
+use splitbrain_stack_model::config::{Role, Rule};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::Pattern;
-use splitbrain_stack_run::record::{EntryKind, Frame};
+use splitbrain_stack_run::record::{EntryKind, Frame, PowerCut};
 use splitbrain_term::text::{plural, shown, width};
 
 use super::rows::{Formatter, Row, RowKind};
+use super::server_lines::ServerLines;
 use super::timeline::timeline;
-use crate::report::source::is_control;
+use crate::report::source::{Sources, is_control};
 
 /// The decisive call is among this many rows, which even the shortest timeline has.
 pub(super) const KEY_ROWS: usize = 10;
@@ -24,6 +26,7 @@ pub(super) struct Code<'a> {
     formatter: &'a Formatter<'a>,
     rows: Vec<Row>,
     pub(super) call: Option<CallId>,
+    server: ServerLines<'a>,
     waiting: Vec<Group<'a>>,
 }
 
@@ -39,7 +42,16 @@ impl<'a> Code<'a> {
         let rows = timeline(formatter, failure, KEY_ROWS);
         let call = decisive_call(formatter, failure, &rows);
         let callee = failure.calls.first().map(|it| formatter.result.record.calls[*it].to);
-        Self { formatter, rows, call, waiting: groups(formatter, failure.host.or(callee)) }
+        let waiting = groups(formatter, failure.host.or(callee));
+        let mut code =
+            Self { formatter, rows, call, server: ServerLines::new(formatter, failure), waiting };
+
+        // If a service's own call has had the wrong effect, its response only passes that on.
+        let rule = failure.check.map(|id| &formatter.system.checks[id].rule);
+        if call.is_some() && !code.is_clients_call() && !matches!(rule, Some(Rule::Model(_))) {
+            code.server.forget_responses();
+        }
+        code
     }
 
     /// For a run that has no finding, but may have hung without any fault.
@@ -48,12 +60,27 @@ impl<'a> Code<'a> {
         let stuck =
             calls.rfind(|it| it.is_client_request(formatter.system) && it.response.is_none());
         let waiting = groups(formatter, stuck.map(|it| it.to));
-        Self { formatter, rows: Vec::new(), call: None, waiting }
+        Self { formatter, rows: Vec::new(), call: None, server: ServerLines::default(), waiting }
     }
 
     /// The one line to look at first.
     pub(super) fn frame(&self) -> Option<&'a Frame> {
-        self.stack().first().or_else(|| self.waiting.first()?.frames.first())
+        let places = self.server.places(self.formatter);
+        let in_server = places.first().and_then(|(_, stack)| stack.first());
+        let in_call = self.quoted_stack().first();
+        in_server.or(in_call).or_else(|| self.waiting.first()?.frames.first())
+    }
+
+    fn is_clients_call(&self) -> bool {
+        let (system, calls) = (self.formatter.system, &self.formatter.result.record.calls);
+        self.call.is_some_and(|id| system.role(calls[id].from) == Role::Client)
+    }
+
+    /// A client's line is only worth quoting if the report has none of a server.
+    fn quoted_stack(&self) -> &'a [Frame] {
+        let has_server_line = !self.server.places(self.formatter).is_empty()
+            || self.formatter.result.record.power_cuts.iter().any(PowerCut::has_source_lines);
+        if has_server_line && self.is_clients_call() { &[] } else { self.stack() }
     }
 
     fn stack(&self) -> &'a [Frame] {
@@ -71,7 +98,16 @@ impl<'a> Code<'a> {
     /// The text for a report, which quotes at most `height` lines at the decisive call.
     pub(super) fn lines(&self, height: u32, columns: usize) -> Vec<String> {
         let mut all = Vec::new();
-        if let [frame, callers @ ..] = self.stack() {
+        let places = self.server.places(self.formatter);
+        let quotes = places.len() + usize::from(!self.quoted_stack().is_empty());
+        let height = if quotes > 1 { height.div_ceil(4) } else { height };
+
+        for (subject, stack) in places {
+            let [frame, callers @ ..] = stack else { continue };
+            all.push(with_callers(format!("{subject} {}", place(frame)), frame, callers, columns));
+            all.extend(self.quote(frame, height, columns));
+        }
+        if let [frame, callers @ ..] = self.quoted_stack() {
             let step = self.step().map_or("the call".into(), |it| format!("step {it}"));
             all.push(with_callers(format!("{step} is {}", place(frame)), frame, callers, columns));
             let height = if self.waiting.is_empty() { height } else { height.div_ceil(2) };
@@ -94,24 +130,46 @@ impl<'a> Code<'a> {
             .filter(|it| it.file == frame.file)
             .filter_map(|it| frame.line.checked_sub(it.line).filter(|it| *it < height));
         let before = distances.max().unwrap_or(0).max((height - 1) / 2);
-        let mut lines = self.formatter.sources.excerpt(frame, before, height - 1 - before);
-        lines.retain(|it| !it.1.trim().is_empty());
-        let indent = |text: &str| text.len() - text.trim_start_matches(' ').len();
-        let shared = lines.iter().map(|it| indent(&it.1)).min().unwrap_or(0);
-        let digits = lines.last().map_or(0, |it| it.0.to_string().len());
-        let line = |(number, text): &(u32, String)| {
-            let mark = if *number == frame.line { '>' } else { ' ' };
-            shown(&format!("{mark} {number:>digits$}  {}", &text[shared..]), columns)
-        };
-        lines.iter().map(line).collect()
+        numbered(self.formatter.sources.excerpt(frame, before, height - 1 - before), frame, columns)
     }
 
     pub(super) fn json(&self) -> Value {
         let waiting = self.waiting.iter().map(
             |it| json!({ "count": it.count, "is_request": it.is_request, "stack": it.frames }),
         );
-        json!({ "step": self.step(), "stack": self.stack(), "waiting": Vec::from_iter(waiting) })
+        let waiting = Vec::from_iter(waiting);
+
+        let mut json = json!({ "step": self.step(), "stack": self.stack(), "waiting": waiting });
+        self.server.add_json(self.formatter, &mut json);
+        json
     }
+}
+
+/// Names the innermost frame after a verb such as `written`, and quotes its line.
+pub(super) fn citation(
+    sources: &Sources<'_>,
+    verb: &str,
+    stack: &[Frame],
+    columns: usize,
+) -> Vec<String> {
+    let [frame, callers @ ..] = stack else { return Vec::new() };
+
+    let mut all = vec![with_callers(format!("{verb} {}", place(frame)), frame, callers, columns)];
+    all.extend(numbered(sources.excerpt(frame, 0, 0), frame, columns));
+    all
+}
+
+/// Lines of code after their numbers, with a mark on the frame's line.
+fn numbered(mut lines: Vec<(u32, String)>, frame: &Frame, columns: usize) -> Vec<String> {
+    lines.retain(|it| !it.1.trim().is_empty());
+    let indent = |text: &str| text.len() - text.trim_start_matches(' ').len();
+    let shared = lines.iter().map(|it| indent(&it.1)).min().unwrap_or(0);
+    let digits = lines.last().map_or(0, |it| it.0.to_string().len());
+    let line = |(number, text): &(u32, String)| {
+        let mark = if *number == frame.line { '>' } else { ' ' };
+        shown(&format!("{mark} {number:>digits$}  {}", &text[shared..]), columns)
+    };
+    lines.iter().map(line).collect()
 }
 
 fn place(frame: &Frame) -> String {

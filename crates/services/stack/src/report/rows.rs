@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::{End, SharedSort};
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::config::{Role, System};
+use splitbrain_stack_model::config::{Role, Rule, System};
 use splitbrain_stack_model::ids::{CallId, ConnectionId, FaultId, HostId, OperationId};
 use splitbrain_stack_model::protocol::Flow;
 use splitbrain_stack_model::recipe::fault::{FaultTarget, Trigger};
@@ -48,6 +48,8 @@ pub(super) struct Row {
     /// For a fault that names the request it hit, the start of `text` up to that request.
     lead: Option<String>,
     pub(super) response: String,
+    /// Whether even a plain `OK` is shown, because the finding is about it.
+    is_evidence: bool,
     /// The letter of the request that it belongs to, if the rows involve several.
     pub(super) label: Option<char>,
     /// The finding's name for the transaction that it belongs to.
@@ -108,6 +110,25 @@ impl<'a> Formatter<'a> {
     /// Whether a call is routine traffic between the members of a cluster.
     pub(super) fn is_background(&self, call: CallId) -> bool {
         self.cluster.as_ref().is_some_and(|it| it.is_background(call))
+    }
+
+    /// Whether the finding is that a lone server's responses fit no model.
+    pub(super) fn is_about_one_server(&self) -> bool {
+        let check = self.result.failure.as_ref().and_then(|failure| failure.check);
+        let is_model =
+            check.is_some_and(|id| matches!(self.system.checks[id].rule, Rule::Model(_)));
+        is_model && self.cluster.is_none()
+    }
+
+    /// If an operation on such a server was a single Redis command, its row says all about it.
+    pub(super) fn sole_command(&self, id: OperationId) -> Option<CallId> {
+        let (calls, operation) = (&self.result.record.calls, &self.result.record.operations[id]);
+        let mut work = operation.calls.iter().filter(|call| calls[**call].is_work());
+        let (Some(&only), None) = (work.next(), work.next()) else { return None };
+
+        let is_redis = calls[only].protocol.is_some_and(|protocol| protocol.name == "redis");
+        let has_succeeded = operation.end() == End::Ok && calls[only].has_succeeded();
+        (is_redis && has_succeeded && self.is_about_one_server()).then_some(only)
     }
 
     pub(super) fn rows(&self, items: impl IntoIterator<Item = Item>) -> Vec<Row> {
@@ -240,6 +261,7 @@ impl<'a> Formatter<'a> {
             text,
             lead: None,
             response: String::new(),
+            is_evidence: false,
             label: None,
             transaction: None,
             request: None,
@@ -319,8 +341,10 @@ impl<'a> Formatter<'a> {
         // Rows with different labels are never merged.
         let label = self.race().and_then(|it| ('A'..).nth(*it.sides.get(&at)?));
         let frame = self.sources.frame_of(at).filter(|_| arrow == '→').cloned();
+        let mut operations = self.result.failure.iter().flat_map(|failure| &failure.operations);
         Row {
             response,
+            is_evidence: operations.any(|id| self.sole_command(*id) == Some(at)),
             label,
             transaction: self.transaction_of(at),
             request,
@@ -453,7 +477,8 @@ impl Row {
         {
             return shortened_fault(lead, request, columns.saturating_sub(times.len())) + &times;
         }
-        let is_needless = self.response.eq_ignore_ascii_case("ok") || self.response.is_empty();
+        let is_routine = self.response.eq_ignore_ascii_case("ok") && !self.is_evidence;
+        let is_needless = is_routine || self.response.is_empty();
         let spare = columns.saturating_sub(width(&self.text) + times.len() + 3);
         let response = match is_needless {
             true => times,
@@ -482,6 +507,7 @@ mod tests {
             text: format!("{lead}POST /charge"),
             lead: Some(lead.into()),
             response: String::new(),
+            is_evidence: false,
             label: None,
             transaction: None,
             request: None,

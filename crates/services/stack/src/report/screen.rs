@@ -1,4 +1,5 @@
-//! The verdict for a terminal. A failure fits in 24 lines unless there are many warnings.
+//! The verdict for a terminal. A failure fits in 24 lines unless there are many warnings, or it
+//! needs room for what a power cut has discarded.
 
 use std::path::Path;
 
@@ -13,6 +14,7 @@ use splitbrain_term::text::{plural, shown, span, width, wrapped};
 use super::code::{Code, KEY_ROWS};
 use super::layout::lines;
 use super::overview::{Overview, Tone};
+use super::power_cuts::PowerCuts;
 use super::rows::{Formatter, RowKind};
 use super::timeline::timeline;
 use super::verdict::{Size, Verdict, display_label};
@@ -27,6 +29,8 @@ const LINES: usize = 22;
 const CODE_LINES: u32 = 4;
 /// How short a timeline can get to make room for a drawing or a list of transactions.
 const ROWS_MIN: usize = 7;
+/// The height up to which further losses of a power cut are drawn.
+const LOSS_LINES: usize = 10;
 const LABEL: usize = 12;
 
 const BAD: &str = "1;31";
@@ -257,10 +261,11 @@ impl<'a> Screen<'a> {
         let quote = |height| code.lines(height, self.columns - 2);
         let has_code = code.frame().is_some();
         let context = self.context(&formatter, failure);
-        let least = if context.is_empty() { KEY_ROWS } else { ROWS_MIN };
+        let losses = self.losses(&formatter, failure);
+        let least = if context.is_empty() && losses.is_empty() { KEY_ROWS } else { ROWS_MIN };
         all.extend(context);
         footer.extend(self.next_steps(result, failure));
-        let room = LINES.saturating_sub(2 + all.len() + footer.len());
+        let room = LINES.saturating_sub(2 + all.len() + losses.len() + footer.len());
         // The quote gets shorter before the timeline does, and blank lines are the first to go.
         let quote = (2..=CODE_LINES)
             .rev()
@@ -276,7 +281,8 @@ impl<'a> Screen<'a> {
             RowKind::Log => self.paint(DIM, &line),
         }));
         let has_room = !has_code || rows.len() + quote.len() <= room;
-        all.extend((has_room && !rows.is_empty()).then(String::new));
+        all.extend(((has_room || !losses.is_empty()) && !rows.is_empty()).then(String::new));
+        all.extend(losses);
         all.extend(self.code(&quote));
         all.extend(footer);
         all
@@ -292,6 +298,14 @@ impl<'a> Screen<'a> {
             all.insert(0, String::new());
         }
         all
+    }
+
+    /// What the power cuts have discarded.
+    fn losses(&self, formatter: &Formatter<'_>, failure: &Failure) -> Vec<String> {
+        let lines = PowerCuts::new(formatter, failure).lines(LOSS_LINES, self.columns - 2);
+        let paint =
+            |line: String| if line.starts_with(' ') { line } else { self.paint(BOLD, &line) };
+        lines.into_iter().map(|line| format!("  {}", paint(line))).collect()
     }
 
     fn next_steps(&self, result: &RunResult, failure: &Failure) -> Vec<String> {

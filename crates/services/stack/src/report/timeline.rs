@@ -16,7 +16,7 @@ use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::{CallClass, Flow};
 use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::check::Failure;
-use splitbrain_stack_run::record::{Call, Entry, EntryKind};
+use splitbrain_stack_run::record::{Call, Entry, EntryKind, FaultEffect};
 use typed_index_collections::TiSlice;
 
 use super::rows::{Formatter, Item, Row};
@@ -29,6 +29,8 @@ const NAMED: u32 = 90;
 const HIT: u32 = 86;
 const NEAR: u32 = 78;
 const LEAST: u32 = 30;
+/// How many of the finding's operations are shown with their calls.
+const OPERATIONS_MAX: usize = 4;
 
 struct Scores<'a> {
     formatter: &'a Formatter<'a>,
@@ -71,6 +73,7 @@ pub(super) fn timeline(formatter: &Formatter<'_>, failure: &Failure, most: usize
         scores.other_side();
     }
     scores.consequences(failure);
+    scores.restarts();
     scores.abandoned_calls(&named);
     scores.job(&trail);
     scores.deploy();
@@ -102,6 +105,11 @@ fn fitting(formatter: &Formatter<'_>, items: impl Iterator<Item = Item>, most: u
     formatter.rows(chosen)
 }
 
+/// Whether it is the line that Rust prints after every first panic.
+fn is_backtrace_hint(entry: &Entry) -> bool {
+    matches!(&entry.kind, EntryKind::Log(text, _) if text.contains("run with `RUST_BACKTRACE"))
+}
+
 impl Scores<'_> {
     fn give(&mut self, item: Item, score: u32) {
         let own = self.all.entry(item).or_default();
@@ -115,7 +123,7 @@ impl Scores<'_> {
     /// Scores the calls of the finding's operations, and those that share an ID with its message.
     fn named(&mut self, failure: &Failure, mentioned: &[CallId]) {
         let record = &self.formatter.result.record;
-        for operation in failure.operations.iter().rev().take(4) {
+        for operation in failure.operations.iter().rev().take(OPERATIONS_MAX) {
             let mut calls = record.operations[*operation].calls.clone();
             calls.retain(|it| self.calls[*it].is_work());
             // Attempts that never reached the server explain the least.
@@ -227,6 +235,31 @@ impl Scores<'_> {
             }
         }
         hit
+    }
+
+    /// Scores the restart that follows each chosen power cut, or each crash of a lone server.
+    fn restarts(&mut self) {
+        let entries = &self.formatter.result.record.entries;
+        let is_cause = |effect: &FaultEffect| match effect {
+            FaultEffect::PowerLost => self.formatter.cluster.is_none(),
+            FaultEffect::Killed => self.formatter.is_about_one_server(),
+            _ => false,
+        };
+
+        let restarts = self.all.iter().filter_map(|(item, score)| {
+            let &Item::Entry(at) = item else { return None };
+            let EntryKind::Fault { effect, .. } = &entries[at].kind else { return None };
+            let is_restart = |later: &usize| {
+                entries[*later].host == entries[at].host
+                    && matches!(entries[*later].kind, EntryKind::Restarted)
+            };
+
+            let restart = is_cause(effect).then(|| (at..entries.len()).find(is_restart))??;
+            Some((restart, score.saturating_sub(1).min(NEAR + 1)))
+        });
+        for (at, score) in Vec::from_iter(restarts) {
+            self.give(Item::Entry(at), score);
+        }
     }
 
     /// Scores a failed request that left a call unanswered on a connection, if a named request used
@@ -417,13 +450,13 @@ impl Scores<'_> {
         let own =
             record.entries.iter().enumerate().rev().filter(|it| Some(it.1.host) == failure.host);
         let own = own.filter(|it| matches!(it.1.kind, EntryKind::Log(..) | EntryKind::Exited(..)));
-        let own = set_of(own.take(4).map(|it| it.0));
+        let own = set_of(own.filter(|it| !is_backtrace_hint(it.1)).take(4).map(|it| it.0));
         let named = Vec::from_iter(failure.operations.iter().map(|it| record.operations[*it].host));
         for (at, entry) in record.entries.iter().enumerate() {
             let (is_meanwhile, program) =
                 ((first..=last).contains(&entry.at), system.program(entry.host));
             let score = match &entry.kind {
-                _ if program.role == Role::Check => continue,
+                _ if program.role == Role::Check || is_backtrace_hint(entry) => continue,
                 _ if own.contains(&at) => NEAR,
                 _ if program.role == Role::Deploy => continue,
                 // An access log only repeats the calls, and stack frames crowd them out.
@@ -440,7 +473,9 @@ impl Scores<'_> {
                     let last = record.operations[*own].calls.last().map(|it| &self.calls[*it]);
                     let is_plain =
                         last.is_some_and(|it| it.kind.signature.is_http() && it.has_succeeded());
-                    if is_plain { 0 } else { NAMED }
+                    let is_command = self.formatter.sole_command(*own).is_some()
+                        && failure.operations.iter().rev().take(OPERATIONS_MAX).any(|id| id == own);
+                    if is_plain || is_command { 0 } else { NAMED }
                 }
                 EntryKind::Promoted(_) => FAULT,
                 EntryKind::WritesLost(_) => NEAR,

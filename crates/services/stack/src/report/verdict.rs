@@ -16,6 +16,7 @@ use super::cluster::ClusterReport;
 use super::code::Code;
 use super::deploy::DeployTotals;
 use super::operations;
+use super::power_cuts::PowerCuts;
 use super::regressions::Regression;
 use super::reused::Reused;
 use super::rows::Formatter;
@@ -321,7 +322,10 @@ impl<'a> Verdict<'a> {
         let formatter = failure.map(|it| Formatter::new(self.system, it.0));
         let operations =
             formatter.as_ref().zip(failure).map(|(it, (_, failure))| operations::json(it, failure));
+        let power_cuts =
+            formatter.as_ref().zip(failure).map(|(it, (_, failure))| PowerCuts::new(it, failure));
         json!({
+            "power_cuts": power_cuts.map_or_else(|| json!([]), |cuts| cuts.json()),
             "cluster": formatter.as_ref().and_then(|it| it.cluster.as_ref()).map(ClusterReport::json),
             "operations": operations.unwrap_or_else(|| json!([])),
             "groups": Vec::from_iter(groups),

@@ -24,9 +24,13 @@ use serde::{Deserialize, Serialize};
 use splitbrain_core::DiskLoss;
 
 use super::mapped::{MappedFiles, whole_pages};
+use super::metadata::FileId;
 use super::sparse::{self, CHUNK, WHOLE_FILE};
+use super::survey::{Fate, Survey, Unsynced};
 use super::undo::{Backup, Change, Naming};
+use crate::damage::Damage;
 use crate::folders::tree;
+use crate::hooks::StackFrame;
 use crate::supervisor::abi::size;
 use crate::supervisor::clock::SECOND;
 use crate::supervisor::tracee::procfs::fd_path;
@@ -75,6 +79,10 @@ struct Entry {
     change: Change,
     /// Whether a scan found it.
     is_mapped: bool,
+    /// The file that it has created or renamed, whatever its name is by now.
+    named_file: Option<FileId>,
+    /// The code that made it, if that is known.
+    stack: Vec<StackFrame>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -163,14 +171,22 @@ impl Disk {
     }
 
     /// Logs a change that has just been made. For a write, the file comes first in `inodes`.
-    pub(crate) fn record(&mut self, change: Change, inodes: Vec<u64>, now: u64) -> io::Result<()> {
+    pub(crate) fn record(
+        &mut self,
+        change: Change,
+        inodes: Vec<u64>,
+        stack: Vec<StackFrame>,
+        now: u64,
+    ) -> io::Result<()> {
         if let Change::Data { offset, length, .. } = change {
             self.mapped.refresh(inodes[0], &(offset..offset.saturating_add(length)))?;
         }
 
         self.sequence += 1;
         let sequence = self.sequence;
-        self.log.push_back(Entry { sequence, time: now, inodes, change, is_mapped: false });
+        let named_file = if matches!(change, Change::Data { .. }) { None } else { change.file() };
+        let (time, is_mapped) = (now, false);
+        self.log.push_back(Entry { sequence, time, inodes, change, is_mapped, named_file, stack });
         Ok(())
     }
 
@@ -278,9 +294,16 @@ impl Disk {
             .retain(|entry| !sync.covers(entry) && (entry.is_data() || entry.sequence > committed));
     }
 
-    /// See [`Cluster::crash`](splitbrain_sim::Cluster::crash).
-    pub(crate) fn crash(&mut self, undone: u32, loss: DiskLoss, now: u64) -> Result<u32> {
-        self.pending_syncs.clear();
+    /// See [`Cluster::crash`](splitbrain_sim::Cluster::crash). Returns the number of lost changes,
+    /// and a description in which each path has this `name`.
+    pub(crate) fn crash(
+        &mut self,
+        undone: u32,
+        loss: DiskLoss,
+        now: u64,
+        name: &dyn Fn(&Path) -> String,
+    ) -> Result<(u32, Damage)> {
+        let syncs = std::mem::take(&mut self.pending_syncs);
         self.scan(&Scope::Disk, self.next_scan.map_or(now, |due| due.min(now)))?;
         // Mapped writes have no known place among the other changes, so going back could produce a
         // state that never existed. Instead, the crash comes after all changes.
@@ -293,36 +316,57 @@ impl Disk {
             self.log.pop_back().iter().try_for_each(|entry| entry.change.undo())?;
         }
         let (kept, tears) = match loss {
-            DiskLoss::KeepAll => return Ok(0),
+            DiskLoss::KeepAll => return Ok((0, Damage::default())),
             DiskLoss::LoseAll | DiskLoss::Wipe => (None, false),
             DiskLoss::KeepPrefix(kept) => (Some(kept), false),
             DiskLoss::Torn(kept) => (Some(kept), true),
         };
-        let (mut writes, mut lost) = (BTreeMap::<u64, u32>::new(), Vec::new());
+
+        let (mut writes, mut changes) = (BTreeMap::<u64, u32>::new(), Vec::new());
         for entry in std::mem::take(&mut self.log) {
             let earlier = writes.entry(entry.inodes[0]).or_default();
-            match kept {
-                Some(_) if !entry.is_data() => continue, // rule 4
-                Some(kept) if *earlier < kept => {}
-                _ => lost.push((tears && kept == Some(*earlier), entry.change)),
+            let fate = match kept {
+                Some(kept) if !entry.is_data() || *earlier < kept => Fate::Kept, // rule 4
+                Some(kept) if tears && *earlier == kept => Fate::Torn,
+                _ => Fate::Undone,
+            };
+            *earlier += u32::from(entry.is_data());
+
+            let was_syncing = syncs.iter().any(|sync| sync.covers(&entry));
+            let Entry { change, named_file, stack, .. } = entry;
+            let file = named_file.or_else(|| change.file());
+            changes.push(Unsynced { change, file, stack, fate, was_syncing });
+        }
+
+        let lost = changes.iter().filter(|unsynced| unsynced.fate != Fate::Kept).count();
+        let survey = Survey::start(&changes, name);
+        for Unsynced { change, fate, .. } in changes.into_iter().rev() {
+            match fate {
+                Fate::Kept => {}
+                Fate::Torn => change.tear()?,
+                Fate::Undone => change.undo()?,
             }
-            *earlier += 1;
         }
-        for (is_torn, change) in lost.iter().rev() {
-            if *is_torn { change.tear() } else { change.undo() }?;
-        }
+
         if loss == DiskLoss::Wipe {
             _ = fs::remove_dir_all(DISK); // the program may have removed it
             self.populate()?;
         }
-        Ok(u32::try_from(lost.len()).unwrap_or(u32::MAX))
+        Ok((u32::try_from(lost).unwrap_or(u32::MAX), survey.finish()))
     }
 
     fn scan_file(&mut self, inode: u64, range: &Range<u64>, time: u64) -> io::Result<()> {
         for change in self.mapped.scan(inode, range)? {
             self.sequence += 1;
-            let (sequence, inodes) = (self.sequence, vec![inode]);
-            self.log.push_back(Entry { sequence, time, inodes, change, is_mapped: true });
+            self.log.push_back(Entry {
+                sequence: self.sequence,
+                time,
+                inodes: vec![inode],
+                change,
+                is_mapped: true,
+                named_file: None,
+                stack: Vec::new(),
+            });
         }
         if self.mapped.is_too_large(inode) {
             self.log.retain(|entry| !entry.is_mapped || entry.inodes != [inode]);

@@ -121,6 +121,18 @@ impl Roots {
         in_volume.unwrap_or_else(|| self.in_tmp(path))
     }
 
+    /// The path by which the programs know a file. This reverses [`Self::on_disk`].
+    pub(crate) fn for_programs(&self, path: &Path) -> PathBuf {
+        let mut mounts = self.current().into_iter().flat_map(|root| &root.mounts);
+        let in_volume = mounts.find_map(|mount| {
+            let Source::Volume { name, .. } = &mount.source else { return None };
+            Some(mount.target.join(path.strip_prefix(self.volume(name)).ok()?))
+        });
+        let in_tmp = || Some(Path::new(TMP).join(path.strip_prefix(fd_path(&self.tmp)).ok()?));
+
+        in_volume.or_else(in_tmp).unwrap_or_else(|| path.into())
+    }
+
     /// The place of a file that is in the shared storage. Its path must be canonical.
     pub(crate) fn in_storage(&self, path: &Path) -> Option<PathBuf> {
         let mounts = &self.current()?.mounts;

@@ -9,6 +9,7 @@ use std::rc::Rc;
 use rustix::fs::{FallocateFlags, fallocate};
 use serde::{Deserialize, Serialize};
 
+use super::metadata::FileId;
 use crate::supervisor::abi::size;
 use crate::supervisor::tracee::procfs;
 
@@ -58,6 +59,16 @@ impl Naming {
 }
 
 impl Change {
+    /// The file that it writes, or that now has the name that it has made.
+    pub(super) fn file(&self) -> Option<FileId> {
+        let metadata = match self {
+            Self::Data { file, .. } => file.metadata(),
+            Self::Created(path) | Self::Renamed { to: path, .. } => fs::symlink_metadata(path),
+            Self::Removed(..) => return None,
+        };
+        Some(FileId::from(&metadata.ok()?))
+    }
+
     pub(super) fn undo(&self) -> io::Result<()> {
         self.undo_after(0)
     }
@@ -115,7 +126,7 @@ impl Drop for Backup {
 }
 
 /// How much of a torn write survives: up to a sector boundary near its middle.
-fn torn_length(offset: u64, length: u64) -> u64 {
+pub(super) fn torn_length(offset: u64, length: u64) -> u64 {
     if length == u64::MAX {
         return 0;
     }

@@ -194,11 +194,16 @@ impl Network {
         }
     }
 
-    /// For a connection that was opened to another machine, the offset of the next byte to write.
+    /// For a connection with another machine, the offset of the next byte to write.
     pub(crate) fn write_position(&self, id: SocketId) -> Option<(ConnectionKey, u64)> {
         let Endpoint { route, bridge, .. } = self.endpoints.get(&id)?;
-        let is_outgoing = route.is_client && route.peer != self.machine;
-        is_outgoing.then_some((self.machine, route.number)).zip(bridge.written().ok())
+        let client = if route.is_client { self.machine } else { route.peer };
+        (route.peer != self.machine).then_some((client, route.number)).zip(bridge.written().ok())
+    }
+
+    /// Whether another machine has opened this connection.
+    pub(crate) const fn is_incoming(&self, (client, _): ConnectionKey) -> bool {
+        client != self.machine
     }
 
     /// The outgoing connection with this local port.

@@ -113,11 +113,12 @@ impl Server {
 
     fn cut_power(&mut self, now: u64, loss: DiskLoss) -> Result<Report> {
         self.advance(now)?;
-        let lost = self.disk.crash(0, loss, now).context("failed to undo a shared write")?;
+        let (lost, damage) =
+            self.disk.crash(0, loss, now, &place_of).context("failed to undo a shared write")?;
 
         let untested = self.disk.untested_files();
         let effects = untested.map(|(limit, file)| MachineEvent::NotTested(limit, place_of(file)));
-        Ok(Report { lost, effects: effects.collect(), ..Report::default() })
+        Ok(Report { lost, damage, effects: effects.collect(), ..Report::default() })
     }
 
     fn answer(&mut self, stream: &UnixStream) -> Result<()> {
@@ -161,7 +162,7 @@ impl Server {
             Request::Record(files) => {
                 let inodes = files.into_iter().map(|file| self.number(file)).collect();
                 if let Some(change) = self.pending.take() {
-                    self.disk.record(change, inodes, self.now)?;
+                    self.disk.record(change, inodes, Vec::new(), self.now)?;
                 }
             }
             Request::StartSync(scope) => {

@@ -364,7 +364,7 @@ fn overwrite_on_disk(
     let has_succeeded = kernel.threads.execute(call)? >= 0;
     if has_succeeded {
         kernel.metadata.touch(file, Touch::Modified, kernel.clock);
-        kernel.record(change, vec![file])?;
+        kernel.record(call, change, vec![file])?;
     }
     Ok(has_succeeded)
 }
@@ -406,7 +406,7 @@ fn change_entries(
         }
     }
     if let Some(change) = change {
-        kernel.record(change, files)?;
+        kernel.record(call, change, files)?;
     }
     Ok(Outcome::Continue)
 }

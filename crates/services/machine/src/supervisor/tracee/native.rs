@@ -3,9 +3,10 @@
 //! The program is only inspected from outside. It makes no additional system calls and uses no
 //! additional simulated time. For any other program, only the section headers are read, once.
 //!
-//! READ NEXT   native/unwind.rs → debug_info.rs → attribution.rs → drivers.rs
+//! READ NEXT   native/unwind.rs → debug_info.rs → attribution.rs → drivers.rs, blocking_pool.rs
 
 mod attribution;
+mod blocking_pool;
 mod debug_info;
 mod drivers;
 mod files;
@@ -23,8 +24,9 @@ use super::thread::Call;
 use super::{Tid, ptrace};
 use crate::hooks::{ConnectionKey, StackFrame};
 use crate::supervisor::arch::BREAKPOINT;
-use debug_info::DebugInfo;
-use drivers::{Driver, Queue};
+use blocking_pool::{BlockingPool, PoolStep, is_file_operation};
+use debug_info::{DebugInfo, Handover};
+use drivers::Queue;
 use files::FileCache;
 use symbol::Symbol;
 use unwind::{AddressSpace, Unwinder};
@@ -44,13 +46,14 @@ struct Process {
     space: AddressSpace,
     breakpoints: Vec<Breakpoint>,
     queue: Queue,
+    pool: BlockingPool,
 }
 
 #[derive(Clone, Copy)]
 pub(super) struct Breakpoint {
     address: u64,
     original: [u8; 8],
-    driver: Driver,
+    handover: Handover,
 }
 
 impl Native {
@@ -81,6 +84,25 @@ impl Native {
         })
     }
 
+    pub(crate) fn origin_of_response(&mut self, call: &Call) -> Result<Vec<StackFrame>> {
+        Ok(attribution::of_response(&self.stack(call.pid, call.tid)?))
+    }
+
+    pub(crate) fn origin_of_panic(&mut self, call: &Call) -> Result<Vec<StackFrame>> {
+        Ok(attribution::of_panic(&self.stack(call.pid, call.tid)?))
+    }
+
+    /// The code that has asked for a change to a file or directory.
+    pub(crate) fn origin_of_change(&mut self, call: &Call) -> Result<Vec<StackFrame>> {
+        let stack = self.stack(call.pid, call.tid)?;
+        let is_delegated = is_file_operation(attribution::innermost_libraries(&stack));
+
+        Ok(match self.processes.get(&call.pid) {
+            Some(process) if is_delegated => process.pool.origin(call.tid),
+            _ => attribution::of_request(&stack),
+        })
+    }
+
     pub(super) fn on_exec(&mut self, pid: Tid) -> Result<()> {
         let path = format!("/proc/{pid}/exe");
         let Some(debug_info) = self.executables.get(Path::new(&path), DebugInfo::load) else {
@@ -89,15 +111,15 @@ impl Native {
         let Some(entry) = super::procfs::entry_point(pid) else { return Ok(()) };
         let bias = entry.wrapping_sub(debug_info.entry);
         let mut breakpoints = Vec::new();
-        for &(address, driver) in &debug_info.drivers {
+        for &(address, handover) in &debug_info.handovers {
             let (address, mut original) = (address.wrapping_add(bias), [0; _]);
             if Memory(pid).read(address, &mut original).if_mapped()?.is_some() {
-                breakpoints.push(Breakpoint { address, original, driver });
+                breakpoints.push(Breakpoint { address, original, handover });
             }
         }
         breakpoints.iter().try_for_each(|it| it.insert(pid))?;
-        let (space, queue) = Default::default();
-        self.processes.insert(pid, Process { debug_info, bias, space, breakpoints, queue });
+        let (space, queue, pool) = Default::default();
+        self.processes.insert(pid, Process { debug_info, bias, space, breakpoints, queue, pool });
         Ok(())
     }
 
@@ -115,12 +137,27 @@ impl Native {
         self.processes.get(&pid)?.breakpoints.iter().copied().find(|it| it.address == address)
     }
 
-    /// Records the request that a thread is about to pass to a driver's connection task.
+    /// Records the work that a thread is about to pass on, or to take over.
     pub(super) fn on_breakpoint(&mut self, pid: Tid, tid: Tid, hit: Breakpoint) -> Result<()> {
-        let request = ptrace::registers(tid)?.and_then(|it| hit.driver.request(&it, Memory(tid)));
-        let frames = attribution::of_request(&self.stack(pid, tid)?);
-        if let (Some(process), Some(request)) = (self.processes.get_mut(&pid), request) {
-            process.queue.push(request, frames);
+        let stack = match hit.handover {
+            Handover::Pool(PoolStep::Start) => Vec::new(),
+            _ => self.stack(pid, tid)?,
+        };
+        let frames = attribution::of_request(&stack);
+        let Some(process) = self.processes.get_mut(&pid) else { return Ok(()) };
+
+        match hit.handover {
+            Handover::Driver(driver) => {
+                let registers = ptrace::registers(tid)?;
+                if let Some(request) = registers.and_then(|it| driver.request(&it, Memory(tid))) {
+                    process.queue.push(request, frames);
+                }
+            }
+            Handover::Pool(PoolStep::Queue) => {
+                let uses_file = is_file_operation(attribution::innermost_libraries(&stack));
+                process.pool.on_queue(uses_file.then_some(frames));
+            }
+            Handover::Pool(PoolStep::Start) => process.pool.on_start(tid),
         }
         Ok(())
     }

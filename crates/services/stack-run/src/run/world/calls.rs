@@ -371,6 +371,7 @@ impl<'a> CallTracker<'a> {
             is_delivered: false,
             parent: parent.or(self.current_request(record.now, host)),
             frames: Vec::new(),
+            response_frames: Vec::new(),
             changes: Vec::new(),
         });
         record.log(host, EntryKind::RequestSent(id));
@@ -491,6 +492,7 @@ impl<'a> CallTracker<'a> {
             final_effect: None,
             ended: None,
             frames: Vec::new(),
+            response_frames: Vec::new(),
             changes: Vec::new(),
             is_delivered: false,
             parent: self.current_request(record.now, from),

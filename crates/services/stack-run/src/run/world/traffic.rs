@@ -104,6 +104,7 @@ impl World<'_> {
 
     /// Sends a response on the server's behalf.
     pub(crate) fn respond(&mut self, id: ConnectionId, bytes: Vec<u8>) {
+        self.origins.on_foreign_response(id);
         let events = self.calls.decode((id, Side::Callee), &bytes);
         let calls = self.record_calls((id, Side::Callee), events);
         self.send((id, Side::Caller), InFlight { calls, ..Packet::Data(bytes).into() });
@@ -158,10 +159,13 @@ impl World<'_> {
     /// The events must be the last ones that were decoded on this connection.
     fn record_calls(&mut self, (id, side): Endpoint, events: Vec<ProtocolEvent>) -> Vec<CallId> {
         let calls = events.into_iter().enumerate().filter_map(|(index, event)| {
-            let is_request = side == Side::Caller && matches!(event, ProtocolEvent::Request(_));
+            let has_origin = match side {
+                Side::Caller => matches!(event, ProtocolEvent::Request(_)),
+                Side::Callee => matches!(event, ProtocolEvent::Response(_)),
+            };
             let call = self.calls.on_sent(&mut self.record, id, event)?;
-            if is_request && let Some(&last_byte) = self.calls.last_bytes(id).get(index) {
-                self.origins.on_call(&mut self.record, call, last_byte);
+            if has_origin && let Some(&last_byte) = self.calls.last_bytes(id).get(index) {
+                self.origins.on_call(&mut self.record, call, side, last_byte);
             }
             Some(call)
         });

@@ -38,6 +38,8 @@ impl Scores<'_> {
                         && quotes.iter().all(|it| !text.ends_with(&it.line.message))
                 }
                 EntryKind::Completed(_) => operations.is_empty(),
+                // There may not be a row for each member, and the report draws their losses anyway.
+                EntryKind::WritesLost(_) => false,
                 _ => incident.has_few_faults || incident.period.contains(&record.entries[at].at),
             },
             Item::Election(_) => true,

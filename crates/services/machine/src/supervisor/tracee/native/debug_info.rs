@@ -10,20 +10,34 @@ use addr2line::Context;
 use addr2line::gimli::{Dwarf, SectionId};
 use elf::abi::STT_FUNC;
 
+use super::blocking_pool::PoolStep;
 use super::drivers::Driver;
 use super::files::{ElfFile, Section};
 use super::symbol::Symbol;
 
 pub(super) struct DebugInfo {
     pub(super) entry: u64,
-    /// The functions that queue a request for a connection task.
-    pub(super) drivers: Vec<(u64, Driver)>,
+    pub(super) handovers: Vec<(u64, Handover)>,
     built: SystemTime,
     /// The size and mangled name of the function at each address. Unlike the line tables, this
     /// includes the packages that were compiled without debug info.
     functions: BTreeMap<u64, (u64, String)>,
     lines: Context<Section>,
     symbols: RefCell<BTreeMap<u64, Vec<Rc<Symbol>>>>,
+}
+
+/// A function in which work passes from one task or thread to another.
+#[derive(Clone, Copy)]
+pub(super) enum Handover {
+    /// It queues a request for a driver's connection task.
+    Driver(Driver),
+    Pool(PoolStep),
+}
+
+impl Handover {
+    fn of(mangled: &str) -> Option<Self> {
+        Driver::of(mangled).map(Self::Driver).or_else(|| PoolStep::of(mangled).map(Self::Pool))
+    }
 }
 
 impl DebugInfo {
@@ -41,7 +55,7 @@ impl DebugInfo {
             let name = names.get(it.st_name as usize).unwrap_or_default();
             functions.insert(it.st_value, (it.st_size, name.to_owned()));
         }
-        let drivers = functions.iter().filter_map(|(at, it)| Some((*at, Driver::of(&it.1)?)));
+        let handovers = functions.iter().filter_map(|(at, it)| Some((*at, Handover::of(&it.1)?)));
         let Ok(dwarf) = Dwarf::load(|id| match id {
             // These describe variables, and can be large.
             SectionId::DebugLoc | SectionId::DebugLocLists => Ok(Section::default()),
@@ -49,7 +63,7 @@ impl DebugInfo {
         });
         Some(Self {
             entry: file.elf.ehdr.e_entry,
-            drivers: drivers.collect(),
+            handovers: handovers.collect(),
             built: file.modified,
             functions,
             lines: Context::from_dwarf(dwarf).ok()?,
