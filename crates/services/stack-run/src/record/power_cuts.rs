@@ -66,8 +66,8 @@ mod tests {
         let mut secrets = Secrets::default();
         secrets.add("s3cr3t-value");
 
-        let mut bytes = *b"\xff\xfes3cr3t-value\x00 password=hunter22 x";
+        let mut bytes = *b"\xff\xfes3cr3t-value\xff password=hunter22 x";
         mask(&secrets, &mut bytes);
-        assert_eq!(&bytes, b"\xff\xfe************\x00 password=******** x");
+        assert_eq!(&bytes, b"\xff\xfe************\xff password=******** x");
     }
 }
