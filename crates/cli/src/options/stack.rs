@@ -46,17 +46,18 @@ pub(crate) enum Stack {
         #[arg(value_parser = time("for", TEST_TIME))]
         time: Option<Duration>,
         /// The same as --faults none
-        #[arg(long, conflicts_with_all = ["faults", "inject"])]
+        #[arg(long, conflicts_with_all = ["faults", "inject", "inject_from"])]
         calm: bool,
         /// Only look for race conditions, without injecting faults
         #[arg(long, conflicts_with_all = ["runs", "seeds", "seed", "faults", "inject", "no_races"])]
+        #[arg(conflicts_with = "inject_from")]
         only_races: bool,
         /// Do not look for race conditions
         #[arg(long)]
         no_races: bool,
         /// Skip the request pairs and fault points that passed in the last test with --changed,
         /// unless their code or SQL has changed since
-        #[arg(long, conflicts_with = "inject")]
+        #[arg(long, conflicts_with_all = ["inject", "inject_from"])]
         changed: bool,
         /// Record source lines and row changes in every run, not only in a shrunk failure
         #[arg(long)]
@@ -98,7 +99,7 @@ pub(crate) enum Stack {
         rolling_restart: Option<u32>,
         /// Multiply fault durations by N
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = count(1..=100_u32))]
-        #[arg(conflicts_with = "inject")]
+        #[arg(conflicts_with_all = ["inject", "inject_from"])]
         stretch: u32,
         /// How long to wait for a machine to become ready or recover [default: 30]
         #[arg(long, value_name = "SECONDS", value_parser = wait("recovery", ms(1)))]
@@ -173,6 +174,10 @@ pub(crate) struct Common {
     /// Can be repeated
     #[arg(long, value_name = "FAULT", conflicts_with_all = ["faults", "scenario"])]
     pub(crate) inject: Vec<String>,
+    /// Read such faults from a file, one on each line. A blank line starts another scenario, and
+    /// each run gets the next one
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["inject", "faults", "scenario"])]
+    pub(crate) inject_from: Option<PathBuf>,
     /// Continue after a finding, and group the findings by cause
     #[arg(long)]
     pub(crate) keep_going: bool,

@@ -226,6 +226,7 @@ impl<W: Workload> Machines<W> {
             | MachineEvent::NotTested(..)
             | MachineEvent::ThreadIo { .. }
             | MachineEvent::OutOfSpace
+            | MachineEvent::Replaced
             | MachineEvent::FileOperation { .. }
             | MachineEvent::Observed(_) => {}
         }

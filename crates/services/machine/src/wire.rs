@@ -52,6 +52,8 @@ pub struct Setup {
     pub is_server: bool,
     /// Loopback ports that lead to another machine, each with that machine's address and port.
     pub forwards: Vec<(u16, std::net::SocketAddrV4)>,
+    /// Whether only a sync of its directory makes a file's name durable.
+    pub needs_directory_syncs: bool,
     /// Whether to delay threads at random.
     pub stalls: bool,
     /// Whether to report [`MachineEvent::TimeSlice`].
@@ -237,6 +239,8 @@ pub enum MachineEvent {
     Progress(Progress),
     /// This many changes were made to the disk.
     Writes(u32),
+    /// The last of those changes truncated, renamed or removed a file.
+    Replaced,
     /// A sync of this many changes has started.
     Sync(u32),
     /// The main process exited: whether it succeeded, and its status or signal.

@@ -5,6 +5,7 @@
 
 pub mod fault;
 pub mod migrate;
+pub mod moment;
 pub mod observers;
 pub mod pair;
 pub mod patterns;

@@ -32,7 +32,7 @@ pub use commands::campaign;
 pub use commands::replay::{ReplayAction, ReplayOptions, replay};
 pub use commands::scenario::run_scenario;
 pub use commands::test::{test, with_junit};
-pub use options::injection::parse_injection;
+pub use options::injection::{parse_injection, parse_scenarios};
 pub use options::{Budget, Options, RacePart, Races};
 pub use splitbrain_stack_model::recipe::fault::{Fault, FaultKind};
 pub use splitbrain_stack_run::output::redacted_error;

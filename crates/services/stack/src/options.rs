@@ -22,8 +22,9 @@ pub struct Options {
     pub budget: Budget,
     /// The kinds of faults, if they are not the defaults.
     pub kinds: Option<Vec<FaultKind>>,
-    /// These faults and this many rolling restarts replace the generated faults.
-    pub injected: Vec<Fault>,
+    /// These scenarios and this many rolling restarts replace the generated faults. Each seed gets
+    /// the next scenario.
+    pub injected: Vec<Vec<Fault>>,
     pub restarts: u32,
     pub stretch: u32,
     pub recovery: Option<Duration>,
@@ -108,8 +109,8 @@ impl Options {
         }
     }
 
-    /// The faults that the user asked for explicitly.
-    pub(crate) fn fixed_faults(&self, system: &System) -> Result<Vec<Fault>> {
+    /// The scenarios that the user asked for explicitly.
+    pub(crate) fn fixed_faults(&self, system: &System) -> Result<Vec<Vec<Fault>>> {
         ensure!(
             !system.deploy.is_empty() || !self.requests(system, FaultKind::Deploy, &[]),
             "there is nothing to deploy; add a step such as [deploy.v2] to {}, with `migrate` or `rollout`",
@@ -119,14 +120,17 @@ impl Options {
             self.injected.is_empty() || self.budget.seeds.end > 1,
             "--inject needs a run with faults, but seed 0 has none; use --seeds 1..2"
         );
-        let injected = injection::resolve(system, &self.injected, self.is_real)?;
+        let resolve = |faults: &Vec<Fault>| injection::resolve(system, faults, self.is_real);
+        let mut scenarios = self.injected.iter().map(resolve).collect::<Result<Vec<_>>>()?;
         self.check_topology(system)?;
         let own = system.programs.iter().filter(|it| it.is_service());
         let restarts = own.map(|program| {
             Fault::injected(FaultKind::Restart, &program.name, system.time / MS / 4, 0)
         });
-        let restarts = (0..self.restarts).flat_map(|_| restarts.clone());
-        Ok(injected.into_iter().chain(restarts).collect())
+        let restarts = Vec::from_iter((0..self.restarts).flat_map(|_| restarts.clone()));
+
+        scenarios.extend((!restarts.is_empty()).then_some(restarts));
+        Ok(scenarios)
     }
 
     /// Rejects a failover or region outage that has nothing to hit.
@@ -146,7 +150,8 @@ impl Options {
             ),
         ];
         for (kind, names, needed) in targets {
-            let mut injected = self.injected.iter().filter(|it| it.kind == kind).peekable();
+            let injected = self.injected.iter().flatten();
+            let mut injected = injected.filter(|it| it.kind == kind).peekable();
             let is_wanted = injected.peek().is_some() || self.requests(system, kind, &[]);
             ensure!(!is_wanted || !names.is_empty(), "the {} fault needs {needed}", kind.name());
             ensure!(

@@ -103,7 +103,7 @@ struct Results<'s> {
 impl<'s> Results<'s> {
     fn new(system: &'s System, options: &Options, setup: &SetupResult, reuse: Reuse) -> Self {
         let mut summary = Summary::new(system, options.is_real, setup);
-        summary.injections = Injections::new(&options.injected);
+        summary.injections = Injections::new(options.injected.len());
         Self {
             summary,
             findings: Findings::default(),
@@ -118,15 +118,19 @@ impl<'s> Results<'s> {
 }
 
 impl<'s> Pipeline<'_, 's> {
-    /// `fixed` are the faults that the user asked for.
-    pub(crate) fn test(&self, fixed: Vec<Fault>, setup: &SetupResult) -> Result<Verdict<'s>, Halt> {
+    /// `fixed` are the scenarios that the user asked for.
+    pub(crate) fn test(
+        &self,
+        fixed: Vec<Vec<Fault>>,
+        setup: &SetupResult,
+    ) -> Result<Verdict<'s>, Halt> {
         self.test_changes(fixed, setup, &mut Reuse::default())
     }
 
     /// Skips what `reuse` vouches for, and adds the new results to it.
     pub(crate) fn test_changes(
         &self,
-        fixed: Vec<Fault>,
+        fixed: Vec<Vec<Fault>>,
         setup: &SetupResult,
         reuse: &mut Reuse,
     ) -> Result<Verdict<'s>, Halt> {
@@ -160,7 +164,7 @@ impl<'s> Pipeline<'_, 's> {
     /// Returns the last run, unless a failure has ended the test.
     fn run_stages<'env>(
         &'env self,
-        fixed: Vec<Fault>,
+        fixed: Vec<Vec<Fault>>,
         jobs: &Jobs<'env>,
         runs: Runs<'_, 'env>,
         has_verdict: &AtomicBool,

@@ -58,6 +58,9 @@ impl Kernel {
         files: Vec<FileId>,
     ) -> Result<()> {
         self.effects.push(MachineEvent::Writes(1));
+        if matches!(&pending, Pending::Own(change) if change.replaces_file()) {
+            self.effects.push(MachineEvent::Replaced);
+        }
 
         match (pending, &self.storage) {
             (Pending::Own(change), _) => {

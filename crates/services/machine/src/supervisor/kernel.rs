@@ -65,7 +65,8 @@ impl Kernel {
         let watcher = setup.watches_files.then(|| file_watcher(setup, &overlays));
         let bytecode = Bytecode::new(setup, &overlays)?;
         overlays.apply_layers_to_host(setup)?;
-        let disk = Disk::new(initial_files)?;
+        let mut disk = Disk::new(initial_files)?;
+        disk.needs_directory_syncs = setup.needs_directory_syncs;
         let socket = setup.storage.as_ref().map(|socket| overlays.host_path(socket));
         let mut storage = socket.as_deref().map(Client::new).transpose()?;
         let mut mount_shared = |place: &Path| {

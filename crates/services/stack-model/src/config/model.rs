@@ -59,6 +59,8 @@ pub struct System {
     /// The maximum number of active faults. A system that cannot do anything shows no bugs.
     pub at_once: usize,
     pub settle: u64,
+    /// Whether a power cut loses a file's new name even if the file itself was synced.
+    pub needs_directory_syncs: bool,
     pub recovery: u64,
     /// Requests that the user has declared to be long polls, such as `GET /events`.
     pub long_polls: Vec<String>,

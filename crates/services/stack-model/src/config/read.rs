@@ -28,7 +28,7 @@ pub struct Loader {
     images: Images,
 }
 
-const TEST_KEYS: [&str; 16] = [
+const TEST_KEYS: [&str; 17] = [
     "time",
     "longest-fault",
     "at-once",
@@ -45,6 +45,7 @@ const TEST_KEYS: [&str; 16] = [
     "suggest",
     "ignore-suggestions",
     "ignore-keys",
+    "directory-syncs",
 ];
 
 pub fn read(file: &Path) -> Result<System> {
@@ -249,6 +250,7 @@ fn settings(file: &Fields<'_>, test: &Fields<'_>) -> Parsed<System> {
         long_polls: test.read("long-polls", Entry::texts)?.unwrap_or_default(),
         allowed_addresses: test.read("allow-addresses", outside::read_allowed)?.unwrap_or_default(),
         races: Races::read(file.table("races")?)?,
+        needs_directory_syncs: test.read("directory-syncs", Entry::boolean)?.unwrap_or(false),
         suggests: test.read("suggest", Entry::boolean)?.unwrap_or(true),
         ignored_suggestions: test.read("ignore-suggestions", Entry::texts)?.unwrap_or_default(),
         date: test.read("date", Entry::date)?,

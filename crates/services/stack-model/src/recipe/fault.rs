@@ -10,6 +10,7 @@ use splitbrain_core::fault_names::{Engine, FaultName};
 use splitbrain_machine::SavedBy;
 
 use crate::ids::{FaultId, PointId, ProgramId};
+use crate::recipe::moment::Moment;
 use crate::recipe::observers::Observers;
 use crate::recipe::pair::{RaceRun, Selection};
 use crate::recipe::patterns::Patterns;
@@ -201,6 +202,9 @@ pub struct Fault {
     pub target: FaultTarget,
     #[serde(rename = "lasts_ms")]
     pub duration_ms: u64,
+    /// What it waits for once it is due. Its duration includes the wait.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub moment: Option<Moment>,
     /// In a long run, its episode, counting from 1. The faults of an episode fire in order, and
     /// each trigger counts from the previous fault. In a short run, this is 0.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -278,6 +282,7 @@ impl Fault {
             trigger,
             target,
             duration_ms: 0,
+            moment: None,
             episode: 0,
             full_load: false,
             forever: false,

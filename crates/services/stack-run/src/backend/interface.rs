@@ -15,6 +15,7 @@ pub(crate) use splitbrain_machine::wire::Kind as Packet;
 use splitbrain_machine::wire::{FileOperation, PowerCutLimit, Program, SqliteDatabase};
 use splitbrain_stack_model::config::Target;
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
+use splitbrain_stack_model::recipe::moment::Action;
 
 use super::doze::Doze;
 use crate::record::WebhookId;
@@ -261,6 +262,9 @@ pub enum Signal {
         thread: i32,
         fails: bool,
     },
+    /// Starts or stops [`Event::DiskChanged`]. While it is on, a kill also takes back whatever the
+    /// host did after the last event that has been handled.
+    WatchDisk(bool),
     /// Discards everything that a stopped host has written since the setup.
     ResetDisk,
 }
@@ -300,6 +304,8 @@ pub enum Event {
     WritesLost(HostId, u32, Vec<Damage>),
     /// A power cut could not affect this file.
     WritesKept(HostId, PowerCutLimit, String),
+    /// A host has written to its disk. If that replaced a file, a second event says so.
+    DiskChanged(HostId, Action),
     /// A write failed because the disk is full.
     OutOfSpace(HostId),
     Warning(HostId, String),

@@ -262,6 +262,7 @@ impl Backend for Real<'_> {
             | Signal::Doze(_)
             | Signal::ReportFileOperations
             | Signal::FinishFileOperation { .. }
+            | Signal::WatchDisk(_)
             | Signal::ResetDisk
             | Signal::ShiftClock(_) => return,
         };

@@ -132,6 +132,7 @@ impl Backend for Scripted<'_> {
             | Signal::Doze(_)
             | Signal::ReportFileOperations
             | Signal::FinishFileOperation { .. }
+            | Signal::WatchDisk(_)
             | Signal::ResetDisk
             | Signal::ShiftClock(_) => {}
         }

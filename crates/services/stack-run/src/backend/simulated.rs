@@ -17,6 +17,7 @@ use splitbrain_machine::wire::{
 use splitbrain_machine::{CALL, Core, Machine, SPIN};
 use splitbrain_stack_model::config::{Check, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
+use splitbrain_stack_model::recipe::moment::Action;
 use splitbrain_stack_model::time::{MS, SECOND};
 use typed_index_collections::TiVec;
 
@@ -74,6 +75,7 @@ struct Host {
     is_paused: bool,
     awaits_input: bool,
     is_disk_full: bool,
+    is_disk_watched: bool,
     /// Whether the services have written files since its machine was created.
     has_old_files: bool,
     /// How far its wall clock is ahead, in nanoseconds.
@@ -189,6 +191,7 @@ impl<'a> Simulated<'a> {
             files: files.or(self.disks.first(self.system, host)).map(|it| it.display().to_string()),
             is_server: true,
             forwards: network.forwards(),
+            needs_directory_syncs: self.system.needs_directory_syncs,
             stalls: self.stalls,
             paths,
             date: self.system.date.map(u64::from),
@@ -335,8 +338,26 @@ impl<'a> Simulated<'a> {
             self.events.extend(event);
         }
         if has_ended {
-            self.crash(host, DiskLoss::KeepAll);
+            self.crash(host, DiskLoss::KeepAll, 0);
         }
+    }
+
+    /// A machine runs until all of its threads wait, so it may be ahead of the run. This drops the
+    /// events that it has yet to report, and returns how many writes are among them.
+    fn take_back_events(&mut self, host: HostId) -> u32 {
+        let mut writes = 0;
+        self.events.retain(|event| match event {
+            Event::DiskChanged(own, action) if *own == host => {
+                writes += u32::from(*action == Action::Write);
+                false
+            }
+            Event::Stdout(own, _) | Event::Stderr(own, _) => *own != host,
+            _ => true,
+        });
+
+        // Writes to shared storage are not in the machine's own log.
+        let can_undo = !self.system.program(host).shares_storage();
+        if can_undo { writes } else { 0 }
     }
 
     /// A service may declare a port for another one that has joined its network.
@@ -361,8 +382,8 @@ impl<'a> Simulated<'a> {
         report.wake.map(|due| doze.postpone(due, self.now, last_input, wall_offset))
     }
 
-    fn crash(&mut self, host: HostId, loss: DiskLoss) {
-        let mut report = self.ask(host, What::Crash { undone: 0, loss });
+    fn crash(&mut self, host: HostId, loss: DiskLoss, undone: u32) {
+        let mut report = self.ask(host, What::Crash { undone, loss });
         let mut damage = vec![report.damage];
         if loss != DiskLoss::KeepAll && self.storage.computer(self.system).contains(&host) {
             let shared = self.storage.cut_power(self.now, loss);
@@ -420,7 +441,14 @@ impl<'a> Simulated<'a> {
                 self.hosts[host].health_error = Some(output);
                 return None;
             }
-            MachineEvent::Writes(_) => return None,
+            MachineEvent::Writes(count) if self.hosts[host].is_disk_watched => {
+                self.events.extend((0..count).map(|_| Event::DiskChanged(host, Action::Write)));
+                return None;
+            }
+            MachineEvent::Replaced if self.hosts[host].is_disk_watched => {
+                Event::DiskChanged(host, Action::Replace)
+            }
+            MachineEvent::Writes(_) | MachineEvent::Replaced => return None,
             MachineEvent::OutOfSpace => Event::OutOfSpace(host),
             MachineEvent::FileOperation { thread, mut operation, frames } => {
                 storage::use_common_name(self.system, host, &mut operation);
@@ -557,7 +585,9 @@ impl Backend for Simulated<'_> {
         match signal {
             Signal::Kill(loss) => {
                 self.events.retain(|event| !event.is_status_of(host));
-                self.crash(host, loss);
+                let is_ahead = self.hosts[host].is_disk_watched;
+                let undone = if is_ahead { self.take_back_events(host) } else { 0 };
+                self.crash(host, loss, undone);
             }
             Signal::Terminate => self.run(host, Input::Stop),
             Signal::Pause | Signal::Resume => self.hosts[host].is_paused = signal == Signal::Pause,
@@ -590,6 +620,7 @@ impl Backend for Simulated<'_> {
             Signal::FinishFileOperation { thread, fails } => {
                 self.run(host, Input::FinishFileOperation { thread, fails });
             }
+            Signal::WatchDisk(is_on) => self.hosts[host].is_disk_watched = is_on,
             Signal::ResetDisk => {
                 let Host { machine, acks, .. } = &mut self.hosts[host];
                 *machine = None;

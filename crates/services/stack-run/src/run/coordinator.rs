@@ -4,8 +4,9 @@
 
 use splitbrain_stack_model::config::{Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, CheckId, ConnectionId, FaultId, HostId, Side};
-use splitbrain_stack_model::protocol::Flow;
+use splitbrain_stack_model::protocol::{Flow, Outcome};
 use splitbrain_stack_model::recipe::fault::{FaultKind, Recipe};
+use splitbrain_stack_model::recipe::moment::Action;
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_model::time::MS;
 
@@ -17,7 +18,7 @@ use super::monitor::TrialNews;
 use super::result::Halt;
 use super::world::{Endpoint, Outgoing, Settings, Wakeup, World, WorldEvent};
 use crate::backend::hooks::Purpose;
-use crate::backend::{Backend, Event};
+use crate::backend::{Backend, Event, Packet};
 use crate::check::rejections::is_wrongly_accepted;
 use crate::check::{CHECK, Failure};
 
@@ -320,6 +321,7 @@ impl<'a> Run<'a> {
         faults.any_fired |= faults.has_trials;
         match event {
             WorldEvent::Sending(outgoing) => self.on_sending(outgoing),
+            WorldEvent::DiskChanged(host, action) => self.on_action(host, action),
             WorldEvent::FileOperation(call) => self.holds.on_file_operation(world, call),
             WorldEvent::Failed(host, _, why) if world.is_live => {
                 supervisor::on_stuck(world, host, &why);
@@ -357,11 +359,35 @@ impl<'a> Run<'a> {
             self.deploy.on_sending(&self.world, &mut outgoing);
         }
         if self.clients.admit(&mut self.world, &outgoing, self.faults.status()) {
-            let from = outgoing.from;
-            let mut calls = self.world.transmit(outgoing).into_iter();
-            calls.as_slice().iter().for_each(|it| self.holds.on_sent(&mut self.world, from, *it));
+            let (from, host) = (outgoing.from, outgoing.host);
+            let has_data = matches!(outgoing.packet, Packet::Data(_));
+            let calls = self.world.transmit(outgoing);
+            calls.iter().for_each(|it| self.holds.on_sent(&mut self.world, from, *it));
+
             // A packet with several calls triggers at most one fault.
-            _ = calls.any(|it| self.trigger(from, it) || self.trigger_after_one_way(from.0, it));
+            _ = calls
+                .iter()
+                .any(|it| self.trigger(from, *it) || self.trigger_after_one_way(from.0, *it));
+
+            if has_data && self.faults.is_waiting() {
+                self.on_action(host, Action::Send);
+                if from.1 == Side::Callee && calls.iter().any(|it| self.is_successful_write(*it)) {
+                    self.on_action(host, Action::Ack);
+                }
+            }
+        }
+    }
+
+    fn is_successful_write(&self, call: CallId) -> bool {
+        let call = &self.world.record.calls[call];
+        let outcome = call.response.as_ref().map(|response| response.outcome);
+        call.may_write() && outcome == Some(Outcome::Success)
+    }
+
+    /// Starts the faults that have been waiting for this.
+    fn on_action(&mut self, host: HostId, action: Action) {
+        for fault in self.faults.due_after(host, action) {
+            self.start_fault(fault, None);
         }
     }
 

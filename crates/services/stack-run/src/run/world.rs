@@ -42,6 +42,7 @@ use splitbrain_stack_model::config::{Container, Installed, Role, System};
 use splitbrain_stack_model::ids::{CallId, HostId};
 use splitbrain_stack_model::messages::http::Route;
 use splitbrain_stack_model::protocol::Outcome;
+use splitbrain_stack_model::recipe::moment::Action;
 use splitbrain_stack_model::recipe::patterns::Patterns;
 use splitbrain_term::text::{listed, shown};
 pub(super) use traffic::Outgoing;
@@ -119,6 +120,7 @@ pub(super) enum WorldEvent {
         message: String,
         may_be_fault: bool,
     },
+    DiskChanged(HostId, Action),
     /// The backend cannot run this host: the finding's ID, and a message.
     Failed(HostId, &'static str, String),
 }
@@ -253,6 +255,7 @@ impl<'a> World<'a> {
             Event::FileOperation(access) => {
                 return Some(WorldEvent::FileOperation(self.on_file_operation(access)));
             }
+            Event::DiskChanged(host, action) => return Some(WorldEvent::DiskChanged(host, action)),
             Event::Misconfigured(why) => return Some(WorldEvent::Misconfigured(why)),
             Event::Unreadable(why) => _ = self.record.unreadable_responses.insert(why),
             Event::Webhook(id, request) => return Some(WorldEvent::Webhook(id, request)),

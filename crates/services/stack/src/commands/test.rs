@@ -149,7 +149,7 @@ fn execute(
 fn test_changes<'s>(
     pipeline: &Pipeline<'_, 's>,
     runner: &Runner<'_>,
-    fixed: &[Fault],
+    fixed: &[Vec<Fault>],
     setup: &SetupResult,
     status: &StatusLine<'_>,
 ) -> Result<Verdict<'s>, Halt> {

@@ -25,7 +25,7 @@ impl<'s> Pipeline<'_, 's> {
     pub(super) fn plan_faults<'a>(
         &'a self,
         baseline: &RunResult,
-        fixed: Vec<Fault>,
+        fixed: Vec<Vec<Fault>>,
         results: &mut Results<'s>,
     ) -> Result<Sweep<'a>, Halt> {
         for (warning, text) in &baseline.warnings {

@@ -24,6 +24,7 @@ use super::recovery_paths::RecoveryPaths;
 use super::reuse::{KnownPoints, ReusedPoints, fingerprint};
 use super::topology::prolong_stalls;
 use crate::options::Options;
+use crate::options::injection::scenario_of;
 
 /// Most is learned from the first runs, so the first batches are small.
 const FIRST_BATCHES: [usize; 7] = [2, 4, 3, 2, 6, 6, 12];
@@ -76,6 +77,7 @@ pub(crate) struct Sweep<'a> {
     batches: usize,
     /// What all recipes have in common.
     template: Recipe,
+    fixed: Vec<Vec<Fault>>,
     seeds: Range<u64>,
     /// The recipes of the current batch whose results have not been observed.
     queue: VecDeque<Recipe>,
@@ -95,12 +97,12 @@ pub(crate) struct Sweep<'a> {
 }
 
 impl<'a> Sweep<'a> {
-    /// If there are `fixed` faults, every run gets those and no others.
+    /// If there are `fixed` scenarios, every run gets one of those and no other faults.
     pub(crate) fn new(
         system: &'a System,
         options: &'a Options,
         baseline: RunResult,
-        fixed: Vec<Fault>,
+        fixed: Vec<Vec<Fault>>,
         cluster: Option<Cluster>,
         known: KnownPoints,
     ) -> Self {
@@ -110,10 +112,10 @@ impl<'a> Sweep<'a> {
             samples: baseline.record.samples(system, 0).collect(),
             template: Recipe {
                 awaits_cluster: cluster.is_some() && !fixed.is_empty() && !options.is_real,
-                faults: fixed,
                 paced_recovery: !is_short,
                 ..baseline.recipe.clone()
             },
+            fixed,
             baseline,
             cluster,
             seeds: options.budget.seeds.start.max(1)..options.budget.seeds.end,
@@ -151,7 +153,7 @@ impl<'a> Sweep<'a> {
 
     pub(crate) fn cluster_coverage(&self) -> ClusterCoverage {
         let points = self.points.iter_enumerated().map(|(id, it)| (it, self.covered.contains(&id)));
-        let cluster = self.cluster.as_ref().filter(|_| self.template.faults.is_empty());
+        let cluster = self.cluster.as_ref().filter(|_| self.fixed.is_empty());
         cluster.map(|it| ClusterCoverage::new(self.catalog, it, points)).unwrap_or_default()
     }
 
@@ -257,7 +259,7 @@ impl<'a> Sweep<'a> {
         let (system, record, template) =
             (self.catalog.system, &self.baseline.record, &mut self.template);
         baseline::expect(system, record, template);
-        if template.faults.is_empty() {
+        if self.fixed.is_empty() {
             self.points = self.catalog.points(&self.baseline).into();
             if let Some(cluster) = &self.cluster {
                 self.points.extend(cluster_points::points(self.catalog, cluster));
@@ -301,6 +303,10 @@ impl<'a> Sweep<'a> {
             (self.catalog, &mut Key::new(seed).derive(u64::MAX).rng());
         let mut recipe =
             Recipe { seed, stalls: seed % 2 == 1 && !options.is_real, ..self.template.clone() };
+        if let Some(scenario) = scenario_of(seed, self.fixed.len()) {
+            recipe.faults.clone_from(&self.fixed[scenario]);
+        }
+
         let deploys = recipe.faults.is_empty() && options.deploys(system);
         let position = seed % CYCLE.len() as u64;
         if deploys && (position == 1 || options.only_deploys()) {

@@ -45,6 +45,8 @@ const SCAN_DELAY: u64 = 5 * SECOND;
 pub(crate) struct Disk {
     /// Whether calls that need more space fail.
     pub(crate) is_full: bool,
+    /// Whether a directory change only involves its directories, and not the file that it names.
+    pub(crate) needs_directory_syncs: bool,
     pub(crate) mapped: MappedFiles,
     next_scan: Option<u64>,
     /// Some of the files outside the disk that programs have changed.

@@ -59,6 +59,15 @@ impl Naming {
 }
 
 impl Change {
+    /// Whether it truncates, renames or removes a file.
+    pub(crate) const fn replaces_file(&self) -> bool {
+        match self {
+            Self::Data { length, .. } => *length == u64::MAX,
+            Self::Created(_) => false,
+            Self::Removed(..) | Self::Renamed { .. } => true,
+        }
+    }
+
     /// The file that it writes, or that now has the name that it has made.
     pub(super) fn file(&self) -> Option<FileId> {
         let metadata = match self {

@@ -394,7 +394,9 @@ fn change_entries(
             let is_hard_link = !file.is_dir() && file.nlink() > 1;
             let touch = if is_hard_link { Touch::Status } else { touch };
             kernel.metadata.touch((&file).into(), touch, kernel.clock);
-            files.push((&file).into());
+            if !kernel.disk.needs_directory_syncs {
+                files.push((&file).into());
+            }
             if file.file_type().is_fifo() {
                 kernel.expect_other_machines(file.dev());
             }

@@ -5,6 +5,7 @@
 mod connections;
 mod links;
 mod machines;
+mod moments;
 mod redeliveries;
 mod schedule;
 
@@ -12,11 +13,13 @@ use std::collections::BTreeSet;
 
 use litemap::LiteMap;
 use machines::RollingRestart;
+use moments::Moments;
 use redeliveries::Redeliveries;
 use schedule::Schedule;
 use splitbrain_stack_model::ids::{CallId, ConnectionId, FaultId, HostId, Side};
 use splitbrain_stack_model::protocol::Flow;
 use splitbrain_stack_model::recipe::fault::{Fault, FaultKind, FaultTarget, Recipe};
+use splitbrain_stack_model::recipe::moment::Action;
 
 use super::FaultStatus;
 use crate::backend::{Packet, Signal};
@@ -31,6 +34,7 @@ pub(crate) struct FaultInjector<'a> {
     undo: LiteMap<FaultId, Undo>,
     rolling: RollingRestart,
     redeliveries: Redeliveries,
+    moments: Moments,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -56,8 +60,8 @@ enum Undo {
 impl<'a> FaultInjector<'a> {
     pub(crate) fn new(recipe: &'a Recipe, at_once: usize, on_fault: &'a dyn Fn()) -> Self {
         let schedule = Schedule::new(recipe, at_once);
-        let (timers, undo, rolling, redeliveries) = Default::default();
-        Self { recipe, on_fault, schedule, timers, undo, rolling, redeliveries }
+        let (timers, undo, rolling, redeliveries, moments) = Default::default();
+        Self { recipe, on_fault, schedule, timers, undo, rolling, redeliveries, moments }
     }
 
     pub(crate) const fn schedule(&self) -> &Schedule<'a> {
@@ -101,10 +105,54 @@ impl<'a> FaultInjector<'a> {
     /// Ends a fault, or returns one that should start.
     pub(crate) fn on_timer(&mut self, world: &mut World<'_>) -> Option<FaultId> {
         match self.timers.pop_first()?.1 {
+            Timer::Start(id) if self.begin_waiting(world, id) => {}
             Timer::Start(id) => return Some(id),
             Timer::End(id) => self.end(world, id),
         }
         None
+    }
+
+    /// Whether any fault is waiting for its moment.
+    pub(crate) fn is_waiting(&self) -> bool {
+        !self.moments.is_empty()
+    }
+
+    /// Counts what a host has just done, and returns the faults that have been waiting for it.
+    pub(crate) fn due_after(&mut self, host: HostId, action: Action) -> Vec<FaultId> {
+        self.moments.due(host, action)
+    }
+
+    /// Returns whether the fault now has to wait for its moment.
+    fn begin_waiting(&mut self, world: &mut World<'_>, id: FaultId) -> bool {
+        let fault = self.recipe.fault(id);
+        let Some(moment) = fault.moment.filter(|_| !self.moments.contains(id)) else {
+            return false;
+        };
+
+        let targets = match &fault.target {
+            FaultTarget::Machine(name) => machines::hosts(world, std::slice::from_ref(name)),
+            FaultTarget::Group(names) => machines::hosts(world, names),
+            _ => return false,
+        };
+        for host in &targets {
+            world.backend.signal(*host, Signal::WatchDisk(true));
+        }
+
+        let end = world.after(fault.duration());
+        self.moments.add(id, moment, targets, end);
+        self.start_at(end, id);
+        true
+    }
+
+    /// If the fault has been waiting for its moment, returns when it ends.
+    fn finish_waiting(&mut self, world: &mut World<'_>, id: FaultId) -> Option<u64> {
+        let wait = self.moments.remove(id)?;
+        self.timers.remove(&(wait.end, Timer::Start(id)));
+
+        for host in wait.targets {
+            world.backend.signal(host, Signal::WatchDisk(self.moments.watches(host)));
+        }
+        Some(wait.end)
     }
 
     /// Counts a request or response, and returns the fault that it triggers.
@@ -148,13 +196,16 @@ impl<'a> FaultInjector<'a> {
         trigger: Option<(Endpoint, CallId)>,
     ) -> bool {
         let (fault, first_entry) = (self.recipe.fault(id), world.record.entries.len());
-        let Some((host, effect, undo)) = self.apply(world, id, trigger) else { return false };
+        let hit = self.apply(world, id, trigger);
+        let end = self.finish_waiting(world, id).unwrap_or_else(|| world.after(fault.duration()));
+
+        let Some((host, effect, undo)) = hit else { return false };
         self.fire(world, id, host, effect, trigger.map(|it| it.1));
         // The fault is listed before its consequences.
         world.record.entries[first_entry..].rotate_right(1);
         self.undo.insert(id, undo);
         if fault.kind != FaultKind::Restart {
-            self.timers.insert((world.after(fault.duration()), Timer::End(id)));
+            self.timers.insert((end, Timer::End(id)));
         }
         true
     }

@@ -20,7 +20,8 @@ pub(super) fn inject_faults(run: &mut Run<'_>) -> Result<(), Halt> {
         if let Trigger::AtMs(time) = fault.trigger {
             let start = run.world.after(time.saturating_mul(MS));
             run.faults.start_at(start, at);
-            end = end.max(start);
+            let longest_wait = fault.moment.map_or(0, |_| fault.duration());
+            end = end.max(start + longest_wait);
         }
     }
     if let Some(fault) = run.recipe.deploy() {

@@ -37,6 +37,7 @@ impl Obligations {
             operator: _,
             at_once: _,
             settle: _,
+            needs_directory_syncs: _,
             recovery: _,
             long_polls: _,
             allowed_addresses: _,

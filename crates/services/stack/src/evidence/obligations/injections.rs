@@ -14,28 +14,27 @@ use splitbrain_stack_run::record::{EntryKind, FaultEffect, Record};
 use splitbrain_stack_run::run::{RunResult, Warning};
 
 use super::{Obligations, Subject};
-use crate::options::injection::{describe, groups};
+use crate::options::injection::{describe, groups, scenario_of};
 
 /// A call that comes this soon after a fault may have been kept waiting by it.
 const AFTERMATH: u64 = 100 * MS;
 
 #[derive(Default)]
 pub(crate) struct Injections {
-    faults: Vec<Fault>,
     /// The hosts that connected to each other in any run.
     links: BTreeSet<[HostId; 2]>,
-    /// What was missing from the run that came closest.
-    misses: Option<Vec<String>>,
+    /// For each scenario, what was missing from the run that came closest.
+    misses: Vec<Option<Vec<String>>>,
 }
 
 impl Injections {
-    pub(crate) fn new(faults: &[Fault]) -> Self {
-        Self { faults: faults.to_vec(), ..Self::default() }
+    pub(crate) fn new(scenarios: usize) -> Self {
+        Self { misses: vec![None; scenarios], ..Self::default() }
     }
 
     pub(crate) fn add(&mut self, system: &System, result: &RunResult) {
         let RunResult { recipe, record, .. } = result;
-        if self.faults.is_empty() {
+        if self.misses.is_empty() {
             return;
         }
         let links = record.calls.iter().map(|it| [it.from, it.to]).chain(record.links.clone());
@@ -47,20 +46,25 @@ impl Injections {
                 .or_else(|| unnoticed(system, record, id, fault))?;
             Some(format!("the fault '{}' {why}", describe(fault)))
         }));
-        if !recipe.faults.is_empty()
-            && self.misses.as_ref().is_none_or(|it| misses.len() < it.len())
-        {
-            self.misses = Some(misses);
+
+        let Some(scenario) = scenario_of(recipe.seed, self.misses.len()) else { return };
+        let closest = &mut self.misses[scenario];
+        if !recipe.faults.is_empty() && closest.as_ref().is_none_or(|it| misses.len() < it.len()) {
+            *closest = Some(misses);
         }
     }
 
     /// Adds an unmet obligation for each fault that has not been tested.
     pub(crate) fn require(&self, obligations: &mut Obligations) {
-        if self.misses.is_none() && !self.faults.is_empty() {
-            obligations.require(Subject::Injection(0), "no run with faults finished".into());
-        }
-        for (index, why) in self.misses.iter().flatten().enumerate() {
-            obligations.require(Subject::Injection(index), why.clone());
+        let unfinished = match self.misses.iter().filter(|it| it.is_none()).count() {
+            0 => None,
+            count if count == self.misses.len() => Some("no run with faults finished".into()),
+            count => Some(format!("{count} of {} scenarios did not run", self.misses.len())),
+        };
+
+        let misses = self.misses.iter().flatten().flatten().cloned();
+        for (index, why) in unfinished.into_iter().chain(misses).enumerate() {
+            obligations.require(Subject::Injection(index), why);
         }
     }
 

@@ -8,7 +8,7 @@ use crate::options::injection::parse_injection;
 fn check(shop: Shop, faults: &str, status: u8, expected: &str) {
     let system = parse(&format!("{FILE}{ONCE}")).unwrap();
     let injected = faults.split(';').map(|it| parse_injection(it, false).unwrap()).collect();
-    let options = &Options { injected, ..options(0..2) };
+    let options = &Options { injected: vec![injected], ..options(0..2) };
     assert!(!options.has_race_trials() && !options.has_regression_tests());
     let pipeline = Pipeline {
         system: &system,
@@ -54,7 +54,7 @@ fn a_failure_shrinks_to_the_fault_that_caused_it() {
 
 #[test]
 fn the_fault_free_run_alone_is_rejected() {
-    let injected = vec![parse_injection("at=1 for=1 crash db", false).unwrap()];
+    let injected = vec![vec![parse_injection("at=1 for=1 crash db", false).unwrap()]];
     let error = Options { injected, ..options(0..1) }.fixed_faults(&parse(FILE).unwrap());
     assert!(error.unwrap_err().to_string().contains("--seeds 1..2"));
 }

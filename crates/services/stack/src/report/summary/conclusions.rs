@@ -323,14 +323,18 @@ impl<'a> Summary<'a> {
 
     /// Says that the test was limited to the faults from `--inject`.
     fn list_injections(&self, options: &Options, verdict: &mut Verdict<'_>) {
-        if options.injected.is_empty() {
-            return;
-        }
+        let faults = match &options.injected[..] {
+            [] => return,
+            [faults] => faults.iter().map(injection::describe).collect(),
+            scenarios => vec![format!("{} scenarios", scenarios.len())],
+        };
+
         let labels = std::iter::once("--inject").chain(std::iter::repeat(""));
-        verdict.rows.extend(labels.zip(options.injected.iter().map(injection::describe)));
+        verdict.rows.extend(labels.zip(faults));
         let races = if self.is_real { "" } else { " and races" };
         verdict.not_tested.insert(0, format!("all other faults{races}: run without --inject"));
-        for caveat in options.injected.iter().flat_map(|it| injection::caveats(self.system, it)) {
+        let faults = options.injected.iter().flatten();
+        for caveat in faults.flat_map(|it| injection::caveats(self.system, it)) {
             if verdict.warnings.iter().all(|it| it.1 != caveat) {
                 verdict.warnings.push(("remark", caveat));
             }

@@ -1,6 +1,6 @@
 //! The faults that hit a machine: its process, disk, clock or power.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::collect::set_of;
@@ -17,10 +17,15 @@ use crate::run::world::{Down, Endpoint, World, key};
 const POWER_CUT_LOSSES: [DiskLoss; 4] =
     [DiskLoss::LoseAll, DiskLoss::LoseAll, DiskLoss::KeepPrefix(1), DiskLoss::Torn(0)];
 
+/// The instances of the named machines.
+pub(super) fn hosts(world: &World<'_>, names: &[String]) -> BTreeSet<HostId> {
+    let targets = names.iter().filter_map(|it| world.system.target(it));
+    set_of(targets.flat_map(|it| world.system.hosts_of(world.resolve(it))))
+}
+
 /// Hits those instances of the named machines that are running.
 pub(super) fn hit_all(world: &mut World<'_>, fault: &Fault, names: &[String]) -> Option<Hit> {
-    let targets = names.iter().filter_map(|it| world.system.target(it));
-    let all = set_of(targets.flat_map(|it| world.system.hosts_of(world.resolve(it))));
+    let all = hosts(world, names);
 
     let (mut hosts, mut last_effect, mut steps) = (Vec::new(), None, Vec::new());
     for (host, effect, undo) in all.into_iter().filter_map(|it| hit(world, fault, it, None)) {

@@ -24,7 +24,8 @@ pub(super) fn test(
 }
 
 pub(super) fn injecting(fault: &str) -> Options {
-    Options { injected: vec![parse_injection(fault, false).unwrap()], shrink: 0, ..options(0..2) }
+    let injected = vec![vec![parse_injection(fault, false).unwrap()]];
+    Options { injected, shrink: 0, ..options(0..2) }
 }
 
 #[track_caller]
