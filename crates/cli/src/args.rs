@@ -108,6 +108,7 @@ pub(crate) enum Command {
     },
     /// Start the course, or draft a system.toml for your services
     #[command(after_help = "Examples:\n  splitbrain init && cd splitbrain-lab && splitbrain\n  \
+                            splitbrain init --database ../mydb\n  \
                             splitbrain init system.toml\n  \
                             splitbrain init system.toml --record\n  \
                             splitbrain init demos/clusters   # etcd, Redis and PostgreSQL examples")]
@@ -116,13 +117,16 @@ pub(crate) enum Command {
         /// project instead
         #[arg(default_value = commands::LAB, value_name = "DIR")]
         folder: PathBuf,
+        /// Start your own database in this Cargo package, which is created if it doesn't exist
+        #[arg(long, value_name = "DIR", conflicts_with_all = ["folder", "change", "host"])]
+        database: Option<PathBuf>,
         #[command(flatten)]
         client: options::init::NewClient,
     },
     /// Retest an exercise every time you save
     #[command(after_help = "To go on call for a live outage: splitbrain watch shift [--seed N]")]
     Watch {
-        /// The exercise to open, or 'store' for the project [default: the current one]
+        /// The exercise or milestone to open, or 'store' [default: the current one]
         exercise: Option<String>,
     },
     /// Show the next hint for a failing exercise

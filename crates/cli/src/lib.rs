@@ -46,6 +46,7 @@ mod chaos;
 mod check;
 #[cfg(feature = "whole")]
 mod credentials;
+mod database;
 mod histories;
 mod lab;
 #[cfg(feature = "whole")]
@@ -197,6 +198,10 @@ fn meant(error: &clap::Error, words: &[String]) -> Option<String> {
 }
 
 fn run(cli: Cli) -> Result<u8> {
+    if let Some(result) = database::run(cli.command.as_ref()) {
+        return result;
+    }
+
     let beside = |run: &_| splitbrain_viewer::beside(run, LAB);
     match cli.command {
         None if course::in_lab() => {
@@ -211,10 +216,11 @@ fn run(cli: Cli) -> Result<u8> {
         Some(Command::Sim { node, words }) => simulate(&node, &words.0),
         Some(Command::Explore { node, words }) => nodes::explore(node.as_deref(), &words.0),
         Some(Command::Compare { names, words }) => compare::compare(&names, &words.0),
-        Some(Command::Init { folder, client }) if is_system_file(&folder.to_string_lossy()) => {
+        Some(Command::Init { database: Some(directory), .. }) => course::init_database(&directory),
+        Some(Command::Init { folder, client, .. }) if is_system_file(&folder.to_string_lossy()) => {
             whole!(stack::init(&folder, client), (folder, client))
         }
-        Some(Command::Init { folder, client }) => {
+        Some(Command::Init { folder, client, .. }) => {
             let why = "name the file too, as in 'splitbrain init system.toml --record'";
             anyhow::ensure!(client == options::init::NewClient::default(), why);
             project_hint::reject_misspelled_system_file(&folder)?;

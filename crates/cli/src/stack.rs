@@ -8,11 +8,12 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use splitbrain_builder::Program;
 use splitbrain_core::Validity;
-use splitbrain_course::commands::{Code, Consent, build_service};
+use splitbrain_course::commands::{Code, Consent, Database, build_service};
 use splitbrain_runner::replay::Replay;
 use splitbrain_stack::campaign::{self, Request};
 use splitbrain_stack::{
-    Budget, FaultKind, Options, RacePart, Races, ReplayAction, ReplayOptions, parse_injection,
+    Budget, Fault, FaultKind, Options, RacePart, Races, ReplayAction, ReplayOptions,
+    parse_injection, parse_scenarios,
 };
 use splitbrain_stack_init::{ClientOptions, ClientSource, Programs};
 use splitbrain_term::Interrupt;
@@ -27,7 +28,7 @@ use crate::{compiled, received};
 /// The most seeds that `sim` uses without an option.
 const SEEDS: std::ops::Range<u64> = 0..40;
 /// With `--inject`, the runs differ only in their timing and in what the programs choose at random.
-const INJECT_SEEDS: std::ops::Range<u64> = 0..5;
+const INJECT_RUNS: u64 = 4;
 
 pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
     let NewClient { record, har, openapi, secret, client, machine, port, origin, real_time, host } =
@@ -122,6 +123,9 @@ pub(crate) fn test(asked: &Stack) -> Result<u8> {
         Stack::Campaign(campaign) => &campaign.file,
     };
     Code::system(file).remember();
+    if !Database::is_milestone_test(file) {
+        Database::build_for(file, Consent::default())?;
+    }
 
     let scenario = match asked {
         Stack::Sim { common, .. } | Stack::Chaos { common, .. } => common.scenario.as_deref(),
@@ -177,7 +181,9 @@ pub(crate) fn replay(
         is_own: &received::is_own_system,
         is_committed: &received::is_committed,
         ask: &|file| received::ask_about_system(file, consent),
-        build: &|file| build_service(file, consent),
+        build: &|file| {
+            build_service(file, consent).and_then(|()| Database::build_for(file, consent))
+        },
         delegate: &|file| OwnContainer::if_needed(file)?.map(|it| it.run(&job)).transpose(),
     };
     splitbrain_stack::replay(run, &options, Interrupt::on_signals()?.flag())
@@ -224,13 +230,15 @@ fn options(asked: &Stack) -> Result<Options> {
             threads,
             shrink,
         } => {
-            let searches = common.inject.is_empty();
+            let scenarios = scenarios(common, false)?;
+            let searches = scenarios.is_empty();
+            let fixed_seeds = 0..1 + INJECT_RUNS.max(scenarios.len() as u64);
             let races = if *only_races { Races::Only } else { Races::Auto };
             let seed = only_races.then_some(0).or(*seed);
             let seeds =
                 runs.as_ref().or(seeds.as_ref()).cloned().or(seed.map(|seed| seed..seed + 1));
-            let seeds = seeds.or((time.is_none() && !searches).then_some(INJECT_SEEDS));
-            let usual = usual(common, sim_budget(seeds, *time), false)?;
+            let seeds = seeds.or((time.is_none() && !searches).then_some(fixed_seeds));
+            let usual = usual(common, scenarios, sim_budget(seeds, *time), false)?;
             // Seed 0 is the fault-free run, so it cannot be expected to inject anything.
             let is_calm = *calm || seed == Some(0) && usual.kinds.is_none();
             Options {
@@ -257,11 +265,12 @@ fn options(asked: &Stack) -> Result<Options> {
             let seeds = runs.as_ref().or(seeds.as_ref()).cloned();
             let time = seeds.is_none().then_some(*time_limit);
             let seeds = seeds.unwrap_or(*seed..u64::MAX);
+            let budget = Budget { seeds, time, is_default: false };
             Options {
                 restarts: rolling_restart.unwrap_or(0),
                 stretch: *stretch,
                 recovery: *recovery,
-                ..usual(common, Budget { seeds, time, is_default: false }, true)?
+                ..usual(common, scenarios(common, true)?, budget, true)?
             }
         }
     })
@@ -273,15 +282,32 @@ fn sim_budget(seeds: Option<Range<u64>>, time: Option<Duration>) -> Budget {
     Budget { seeds, time, is_default }
 }
 
-fn usual(common: &Common, budget: Budget, is_real: bool) -> Result<Options> {
-    let Common { file, faults, inject, json, junit, progress, keep_going, short_runs, .. } = common;
+/// The faults of `--inject`, which form one scenario, or those of `--inject-from`.
+fn scenarios(common: &Common, is_real: bool) -> Result<Vec<Vec<Fault>>> {
+    if let Some(file) = &common.inject_from {
+        let text = splitbrain_runner::read_text(file)?;
+        return parse_scenarios(&text, is_real).map_err(|why| anyhow!("{}: {why}", file.display()));
+    }
+
+    let faults = common.inject.iter().map(|text| parse_injection(text, is_real));
+    let faults = faults.collect::<Result<Vec<_>>>()?;
+    Ok(if faults.is_empty() { Vec::new() } else { vec![faults] })
+}
+
+fn usual(
+    common: &Common,
+    injected: Vec<Vec<Fault>>,
+    budget: Budget,
+    is_real: bool,
+) -> Result<Options> {
+    let Common { file, faults, json, junit, progress, keep_going, short_runs, .. } = common;
     Ok(Options {
         observes: false,
         file: file.clone(),
         is_real,
         budget,
         kinds: fault_kinds(faults, is_real)?,
-        injected: inject.iter().map(|it| parse_injection(it, is_real)).collect::<Result<_>>()?,
+        injected,
         restarts: 0,
         stretch: 1,
         recovery: None,
@@ -329,7 +355,7 @@ mod tests {
         ] {
             assert_eq!(
                 parse(&line).unwrap().injected,
-                [a, b].map(|it| parse_injection(it, false).unwrap())
+                [[a, b].map(|it| parse_injection(it, false).unwrap())]
             );
         }
     }

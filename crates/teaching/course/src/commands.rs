@@ -11,6 +11,7 @@
 
 mod analysis;
 mod check;
+mod database;
 mod dev;
 mod grade;
 mod grading;
@@ -53,6 +54,7 @@ use grading::rerun::Rerun;
 use lab::Lab;
 
 pub use check::check;
+pub use database::{Database, init_database};
 pub use dev::{Dev, dev};
 pub use grade::{Grade, grade};
 pub use grading::real_servers::{Site, grade_servers};

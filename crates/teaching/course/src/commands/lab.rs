@@ -71,6 +71,9 @@ pub(crate) struct State {
     /// Where the exported store's demo is published.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) demo_url: Option<String>,
+    /// The repository of the learner's own database, relative to the lab.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) database: Option<PathBuf>,
     /// The store extensions that passed when they were last checked.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) extensions: BTreeSet<String>,
@@ -164,8 +167,12 @@ impl Lab {
 
     fn folder() -> Result<Option<PathBuf>> {
         let here = std::env::current_dir().context("failed to get the current directory")?;
-        let lab = here.ancestors().find(|folder| folder.join(STATE).is_file());
-        Ok(lab.map(Path::to_owned))
+        Ok(Self::at_or_above(&here).map(Path::to_owned))
+    }
+
+    /// The lab that contains a path.
+    pub(crate) fn at_or_above(path: &Path) -> Option<&Path> {
+        path.ancestors().find(|folder| folder.join(STATE).is_file())
     }
 
     /// The lab folder that contains the current folder. Nothing in it is read or changed: it may

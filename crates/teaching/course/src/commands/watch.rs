@@ -10,7 +10,7 @@
 //! READ NEXT   watch/keys.rs → watch/view.rs → watch/stepper.rs
 
 mod background;
-mod keys;
+pub(super) mod keys;
 mod lines;
 mod list;
 mod next_stop;
@@ -72,7 +72,7 @@ enum Event {
 /// How often the files are read.
 const PACE: Duration = Duration::from_millis(100);
 /// Clears the screen and the lines that have scrolled out of it.
-const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
+pub(super) const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
 
 /// Opens the page of a run, and returns its address.
 pub type OpenPage = Box<dyn Fn(&Path) -> String>;
@@ -89,7 +89,8 @@ pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> 
     let not_kept = lab.save().err().map(|why| terminal_pages::not_kept(&why));
     std::env::set_current_dir(&lab.root).context("failed to change to the lab directory")?;
     let (sender, receiver) = channel();
-    let keyboard = Keyboard::open(sender.clone());
+    let keys = sender.clone();
+    let keyboard = Keyboard::open(move |key| keys.send(Event::Key(key)).is_ok());
     // In a checkout, Cargo may replace the executable later, after which its path is unknown.
     let executable = std::env::current_exe();
     let background = (keyboard.is_some() && Background::is_enabled()).then(|| {

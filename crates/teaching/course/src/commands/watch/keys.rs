@@ -5,11 +5,9 @@ use std::sync::mpsc::{Sender, channel};
 
 use console::Term;
 
-use super::Event;
-
 /// A key that was pressed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Key {
+pub(crate) enum Key {
     /// A small letter, or another character.
     Char(char),
     /// One line or one step back.
@@ -33,7 +31,7 @@ pub(super) enum Key {
 
 impl Key {
     /// The character of the key, if it has one.
-    pub(super) const fn letter(self) -> Option<char> {
+    pub(crate) const fn letter(self) -> Option<char> {
         match self {
             Self::Char(letter) => Some(letter),
             _ => None,
@@ -59,20 +57,21 @@ impl Key {
 
 /// The size of the terminal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Size {
-    pub(super) rows: usize,
-    pub(super) columns: usize,
+pub(crate) struct Size {
+    pub(crate) rows: usize,
+    pub(crate) columns: usize,
 }
 
 /// A thread that waits for keys.
-pub(super) struct Keyboard {
+pub(crate) struct Keyboard {
     go_on: Sender<()>,
     term: Term,
 }
 
 impl Keyboard {
-    /// Starts to read keys; `None` if the input or the output is not a terminal.
-    pub(super) fn open(to: Sender<Event>) -> Option<Self> {
+    /// Passes keys to `send` for as long as that returns true. Returns `None` if the input or the
+    /// output is not a terminal.
+    pub(crate) fn open(send: impl Fn(Key) -> bool + Send + 'static) -> Option<Self> {
         let term = Term::stdout();
         if !io::stdin().is_terminal() || !io::stdout().is_terminal() || !term.is_term() {
             return None;
@@ -84,7 +83,7 @@ impl Keyboard {
             // The terminal is in its normal state while nobody reads a key, and must be in this
             // state when the program ends. So the thread reads one key, and then waits until the
             // program goes on.
-            while to.send(Event::Key(Key::of(&reader.read_key()))).is_ok() {
+            while send(Key::of(&reader.read_key())) {
                 if may_go_on.recv().is_err() {
                     return;
                 }
@@ -94,12 +93,12 @@ impl Keyboard {
     }
 
     /// Lets the thread read the next key.
-    pub(super) fn go_on(&self) {
+    pub(crate) fn go_on(&self) {
         let _ = self.go_on.send(());
     }
 
     /// The current size of the terminal.
-    pub(super) fn size(&self) -> Size {
+    pub(crate) fn size(&self) -> Size {
         let (rows, columns) = self.term.size();
         Size { rows: usize::from(rows), columns: usize::from(columns) }
     }

@@ -1,0 +1,81 @@
+//! The texts about milestones that the learner sees in the terminal.
+
+use std::fmt::Write as _;
+
+use splitbrain_term::text::plural;
+
+use super::init::BRIEFS;
+use super::journal::Bug;
+use super::milestones::Test;
+use super::progress::Pass;
+use super::simulation::Outcome;
+use super::{Milestone, Progress, Standing, milestones};
+use crate::commands::page_columns;
+use crate::commands::wrap::fold;
+
+/// The list of milestones. `version` is that of the current code.
+pub(super) fn overview(progress: &Progress, version: &str) -> String {
+    let mut text = String::new();
+
+    for milestone in milestones() {
+        let Milestone { number, name, title, .. } = milestone;
+        let marker = if progress.next() == Some(milestone) { '>' } else { ' ' };
+        let standing = match progress.standing(milestone, version) {
+            Standing::Open => "",
+            Standing::PassedEarlier => "passed with earlier code",
+            Standing::Passes => "✓ passes",
+        };
+
+        let row = format!("{marker} {number}  {name:14} {title:33} {standing}");
+        _ = writeln!(text, "{}", row.trim_end());
+    }
+
+    text + &what_next(progress, version)
+}
+
+pub(super) fn heading(milestone: &Milestone) -> String {
+    format!("Milestone {} of {}: {}\n", milestone.number, milestones().len(), milestone.title)
+}
+
+pub(super) fn passed(test: &Test) -> String {
+    fold(&format!("  ✓ {}: {}\n", test.name, test.about), page_columns())
+}
+
+pub(super) fn fixed(bug: &Bug) -> String {
+    format!(
+        "    You fixed a bug. Say what caused it with: splitbrain note --fix {} \"...\"\n",
+        bug.number
+    )
+}
+
+pub(super) fn failed(milestone: &Milestone, test: &Test, outcome: &Outcome) -> String {
+    let mark = if outcome.verdict.is_inconclusive() { '?' } else { '✗' };
+    let heading = fold(&format!("  {mark} {}: {}\n", test.name, test.about), page_columns());
+
+    // The first line only names the generated file, unless it is an error.
+    let report = match outcome.report.split_once('\n') {
+        Some((first, rest)) if !first.starts_with("error: ") => rest,
+        _ => &outcome.report,
+    };
+
+    let help = format!("For help, read {BRIEFS}/{} or run 'splitbrain hint'.", milestone.brief());
+    format!("{heading}\n{report}\n{help}\n")
+}
+
+pub(super) fn milestone_passed(milestone: &Milestone, pass: &Pass) -> String {
+    let (runs, faults) = (plural(pass.runs, "run"), plural(pass.faults, "fault"));
+    format!("✓ Milestone {} passed {runs} with {faults}.\n", milestone.number)
+}
+
+pub(super) fn what_next(progress: &Progress, version: &str) -> String {
+    let is_stale = |it: &Milestone| progress.standing(it, version) == Standing::PassedEarlier;
+
+    let advice = match progress.next() {
+        Some(next) => format!("Next: {}. Read {BRIEFS}/{}.", next.title, next.brief()),
+        None if milestones().iter().any(is_stale) => {
+            "Some milestones passed with earlier code. Retest them with 'splitbrain check'.".into()
+        }
+        None => "Every milestone passes. Create your portfolio with 'splitbrain report'.".into(),
+    };
+    fold(&format!("\n{advice}\n"), page_columns())
+}
