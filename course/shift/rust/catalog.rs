@@ -1,15 +1,16 @@
 //! Product pages, and what a customer can look up before ordering.
 
 use axum::http::StatusCode;
-use redis::AsyncCommands;
+use redis::{AsyncCommands, ExistenceCheck, SetExpiry, SetOptions};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::error::{ApiError, ApiResult};
 use crate::shop::Shop;
 
-const CACHE_PREFIX: &str = "page:v2:";
+const CACHE_PREFIX: &str = "catalog:v2:";
 const CACHE_SECONDS: u64 = 600;
+const REBUILD_SECONDS: u64 = 10;
 
 #[derive(Serialize, Deserialize)]
 pub struct Page {
@@ -25,20 +26,28 @@ pub struct ProductForm {
 }
 
 pub async fn product_page(shop: &Shop, id: &str) -> ApiResult<Page> {
-    let key = format!("{CACHE_PREFIX}{id}");
-    let cached: Option<String> = shop.redis().get(&key).await?;
-    if let Some(json) = cached {
-        return Ok(serde_json::from_str(&json)?);
-    }
-
+    // The price is cheap to read. Caching it with the rating could bring back an old price.
     let mut page = page_without_rating(shop, id).await?;
-    if !shop.settings().await?.shows_ratings {
+    let key = format!("{CACHE_PREFIX}{id}");
+    page.rating = shop.redis().get(&key).await?;
+    if page.rating.is_some() || !shop.settings().await?.shows_ratings {
         return Ok(page);
     }
 
-    page.rating = Some(average_rating(shop, id).await?);
-    let json = serde_json::to_string(&page)?;
-    let () = shop.redis().set_ex(&key, json, CACHE_SECONDS).await?;
+    // One request computes the rating while the others go without it. The lock expires when the
+    // query would time out, in case that request never finishes.
+    let options = SetOptions::default()
+        .conditional_set(ExistenceCheck::NX)
+        .with_expiration(SetExpiry::EX(REBUILD_SECONDS));
+    let lock = format!("rebuild:{id}");
+    let has_lock: bool = shop.redis().set_options(lock, 1, options).await?;
+    if has_lock {
+        page.rating = Some(average_rating(shop, id).await?);
+        let () = shop
+            .redis()
+            .set_ex(&key, page.rating, CACHE_SECONDS)
+            .await?;
+    }
     Ok(page)
 }
 
@@ -70,7 +79,6 @@ pub async fn save_product(shop: &Shop, id: &str, form: &ProductForm) -> ApiResul
     shop.db
         .query(upsert, &[&id, &form.price, &form.edition_size])
         .await?;
-    let () = shop.redis().del(format!("{CACHE_PREFIX}{id}")).await?;
     println!("{id} now costs {}", form.price);
     Ok(())
 }
@@ -89,7 +97,11 @@ pub async fn is_business(shop: &Shop, vat_number: String) -> ApiResult<bool> {
         let status = StatusCode::SERVICE_UNAVAILABLE;
         return Err(ApiError::new(status, "VAT checks are turned off"));
     }
-    Ok(shop.vat_registry.is_registered(&vat_number)?)
+
+    // The registry's client blocks, so it needs a thread of its own.
+    let shop = shop.clone();
+    let lookup = move || Ok(shop.vat_registry.is_registered(&vat_number)?);
+    tokio::task::spawn_blocking(lookup).await?
 }
 
 /// Rejects a value that could change the meaning of a URL.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use deadpool_postgres::{Manager, Object, Pool};
+use deadpool_postgres::{Hook, HookError, Manager, Object, Pool};
 use tokio::time::timeout;
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Config, NoTls, Row};
@@ -12,6 +12,8 @@ const POOL_SIZE: usize = 4;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// This is longer than the server's own timeout, and only applies if the server is gone.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(11);
+const CONNECTION_LIFETIME: Duration = Duration::from_secs(5);
+const QUERY_LIMITS: &str = "-c statement_timeout=10s -c lock_timeout=4s";
 const MIGRATION: &str = include_str!("migration.sql");
 
 pub type Parameters<'a> = &'a [&'a (dyn ToSql + Sync)];
@@ -40,8 +42,18 @@ impl Db {
         config.connect_timeout(CONNECT_TIMEOUT);
 
         let mut pool_config = config.clone();
-        pool_config.options("-c statement_timeout=10s -c synchronous_commit=local");
-        let builder = Pool::builder(Manager::new(pool_config, NoTls)).max_size(POOL_SIZE);
+        // A commit waits for the standby, so a former primary can't confirm anything.
+        pool_config.options(format!("{QUERY_LIMITS} -c synchronous_commit=on"));
+        // Reads from such a primary never fail, so replace every connection regularly.
+        let reject_old = Hook::sync_fn(|_, metrics| {
+            if metrics.age() > CONNECTION_LIFETIME {
+                return Err(HookError::message("the connection is too old"));
+            }
+            Ok(())
+        });
+        let builder = Pool::builder(Manager::new(pool_config, NoTls))
+            .max_size(POOL_SIZE)
+            .pre_recycle(reject_old);
         Ok(Self {
             pool: builder.build()?,
             config,
@@ -65,7 +77,10 @@ impl Db {
     /// Migrations can take longer than requests, so they get their own connection.
     pub async fn migrate(&self) -> Result<()> {
         println!("running migration.sql");
-        let (client, connection) = self.config.connect(NoTls).await?;
+        // While a migration waits for a lock, every later query on that table waits behind it.
+        let mut own_config = self.config.clone();
+        own_config.options("-c lock_timeout=200ms");
+        let (client, connection) = own_config.connect(NoTls).await?;
         tokio::spawn(connection);
         client.batch_execute(MIGRATION).await?;
         Ok(())

@@ -12,23 +12,13 @@ pub async fn issue(db: &Db, order_id: &str, total: i32, country: &str) -> Result
 
     let select = "select percent from tax_rates where country = $1";
     let rates = transaction.query(select, &[&country]).await?;
-    match rates.first() {
-        Some(rate) => {
-            let tax = included_tax(total, rate.get("percent"));
-            let update = "update invoices set tax = $2 where order_id = $1";
-            transaction.query(update, &[&order_id, &tax]).await?;
-        }
-        None => mark_tax_free(db, order_id, total).await?,
+    // Exports are tax-free.
+    if let Some(rate) = rates.first() {
+        let tax = included_tax(total, rate.get("percent"));
+        let update = "update invoices set tax = $2 where order_id = $1";
+        transaction.query(update, &[&order_id, &tax]).await?;
     }
     transaction.commit().await
-}
-
-/// Exports are tax-free.
-async fn mark_tax_free(db: &Db, order_id: &str, total: i32) -> Result<()> {
-    let upsert = "insert into invoices (order_id, total) values ($1, $2)
-                  on conflict (order_id) do update set tax = 0";
-    db.query(upsert, &[&order_id, &total]).await?;
-    Ok(())
 }
 
 fn included_tax(total: i32, percent: i32) -> i32 {

@@ -14,6 +14,7 @@ use crate::partner::Reply;
 use crate::shop::Shop;
 
 pub const SHIPPING_METHODS: [&str; 2] = ["standard", "express"];
+const PAYMENT_ACCOUNT: &str = "pay-@ACCOUNT@";
 
 #[derive(Deserialize)]
 pub struct OrderForm {
@@ -72,7 +73,7 @@ pub async fn place(shop: &Shop, form: &OrderForm) -> ApiResult<Order> {
 /// Returns the new order, or `None` if it already exists.
 async fn create(shop: &Shop, form: &OrderForm) -> ApiResult<Option<Order>> {
     let transaction = shop.db.begin().await?;
-    let select = "select price, edition_size from products where id = $1";
+    let select = "select * from products where id = $1";
     let products = transaction.query(select, &[&form.product]).await?;
     let Some(product) = products.first() else {
         transaction.roll_back().await?;
@@ -99,12 +100,20 @@ async fn create(shop: &Shop, form: &OrderForm) -> ApiResult<Option<Order>> {
         &form.note,
     ];
     let inserted = transaction.query(insert, values).await?;
+    if inserted.is_empty() {
+        // The standby may not have this order yet, and a commit only waits for it after a write.
+        let touch = "update orders set status = status where id = $1";
+        transaction.query(touch, &[&form.id]).await?;
+    }
     transaction.commit().await?;
     Ok(inserted.first().map(Order::from))
 }
 
 /// Counts the other orders for the same product.
 async fn copies_sold(transaction: &Transaction, form: &OrderForm) -> Result<i32> {
+    // Buyers take turns, so that each count includes the previous buyer's order.
+    let lock = "select from products where id = $1 for update";
+    transaction.query(lock, &[&form.product]).await?;
     let count = "select count(*)::int from orders
                  where product = $1 and id <> $2 and status <> 'cancelled'";
     let rows = transaction.query(count, &[&form.product, &form.id]).await?;
@@ -112,16 +121,19 @@ async fn copies_sold(transaction: &Transaction, form: &OrderForm) -> Result<i32>
 }
 
 async fn check_out(shop: &Shop, order: &Order) -> Result<()> {
-    let payment = charge(shop, order).await.and_then(Reply::into_success);
-    if let Err(error) = payment {
-        println!("payment for {} failed: {error:#}", order.id);
+    let reply = charge(shop, order).await?;
+    if reply.status == StatusCode::PAYMENT_REQUIRED {
         return set_status(shop, &order.id, "cancelled").await;
     }
+
+    // After any other error, the card may have been charged, so the order stays pending.
+    reply.into_success()?;
     confirm(shop, order).await
 }
 
 async fn charge(shop: &Shop, order: &Order) -> Result<Reply> {
     let payment = json!({
+        "account": PAYMENT_ACCOUNT,
         "order_id": order.id,
         "product": order.product,
         "amount": order.amount,
@@ -130,7 +142,8 @@ async fn charge(shop: &Shop, order: &Order) -> Result<Reply> {
         "shipping": order.shipping,
     });
     let request = shop.partner.post("/charges").json(&payment);
-    shop.partner.send(request).await
+    let request = request.header("Idempotency-Key", &order.id);
+    shop.partner.send_with_retries(request).await
 }
 
 /// Invoices an order that has been paid for, and queues it. This is safe to repeat.

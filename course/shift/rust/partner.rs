@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use redis::aio::ConnectionManager;
 use reqwest::{Client, RequestBuilder, StatusCode};
 use serde_json::Value;
+use tokio::time::sleep;
 
 use crate::settings::Settings;
 
@@ -38,21 +39,17 @@ impl Partner {
         self.client.post(format!("{}{path}", self.url))
     }
 
-    /// Sends a request once. Returns the response, whatever its status.
-    pub async fn send(&self, request: RequestBuilder) -> Result<Reply> {
-        let settings = Settings::load(self.redis.clone()).await?;
-        attempt(&request, settings.timeout).await
-    }
-
     /// Sends a request that is safe to repeat. Returns the last response, whatever its status.
     pub async fn send_with_retries(&self, request: RequestBuilder) -> Result<Reply> {
         let settings = Settings::load(self.redis.clone()).await?;
-        for _ in 1..settings.attempts {
+        for failures in 1..settings.attempts {
             if let Ok(reply) = attempt(&request, settings.timeout).await
                 && !reply.is_retryable()
             {
                 return Ok(reply);
             }
+            let longest_ms = 100 << failures.min(4);
+            sleep(Duration::from_millis(fastrand::u64(..longest_ms))).await;
         }
         attempt(&request, settings.timeout).await
     }
@@ -70,8 +67,9 @@ impl Reply {
         Ok(body)
     }
 
+    /// A 429 asks for fewer requests, so retrying it would prolong the overload.
     fn is_retryable(&self) -> bool {
-        self.status.is_server_error() || self.status == StatusCode::TOO_MANY_REQUESTS
+        self.status.is_server_error()
     }
 }
 

@@ -54,7 +54,9 @@ async fn place_order(
     State(shop): State<Shop>,
     Json(form): Json<OrderForm>,
 ) -> ApiResult<Json<Value>> {
-    let order = orders::place(&shop, &form).await?;
+    // axum drops this future if the customer disconnects, but a spawned task keeps running.
+    let checkout = tokio::spawn(async move { orders::place(&shop, &form).await });
+    let order = checkout.await??;
     Ok(Json(json!({ "id": order.id, "status": order.status })))
 }
 

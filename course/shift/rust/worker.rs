@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use redis::aio::ConnectionManager;
 use redis::{AsyncCommands, Direction};
+use reqwest::StatusCode;
 use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -14,7 +15,9 @@ use crate::shop::{Shop, connect_redis};
 
 const BLOCK_TIME: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
+const REQUEUE_INTERVAL: Duration = Duration::from_secs(10);
 const MAX_NOTE_LENGTH: usize = 40;
+const WAREHOUSE_ACCOUNT: &str = "ship-@ACCOUNT@";
 
 struct Consumer {
     shop: Shop,
@@ -31,6 +34,7 @@ pub async fn run(shop: Shop) -> Result<()> {
             key: orders::queue_for(method),
             redis: connect_redis(BLOCK_TIME + Duration::from_secs(1)).await?,
         };
+        tasks.spawn(keep_requeueing(shop.clone(), consumer.key.clone()));
         tasks.spawn(consumer.run());
     }
     println!("waiting for jobs");
@@ -53,7 +57,12 @@ impl Consumer {
             return Ok(());
         };
         // The job gets its own task, so that a panic can't stop the worker.
-        tokio::spawn(ship(self.shop.clone(), id.clone())).await??;
+        let job = tokio::spawn(ship(self.shop.clone(), id.clone()));
+        if let Err(error) = job.await.unwrap_or_else(|panic| Err(panic.into())) {
+            // Set the job aside, so that it can't hold up the others.
+            eprintln!("will retry {id}: {error:#}");
+            let () = self.redis.rpush(failed_jobs(&self.key), &id).await?;
+        }
         let () = self.redis.lrem(&self.key, 1, &id).await?;
         Ok(())
     }
@@ -67,13 +76,42 @@ impl Consumer {
     }
 }
 
+fn failed_jobs(key: &str) -> String {
+    format!("{key}:failed")
+}
+
+async fn keep_requeueing(shop: Shop, key: String) {
+    loop {
+        sleep(REQUEUE_INTERVAL).await;
+        if let Err(error) = requeue(shop.redis(), &key).await {
+            eprintln!("could not requeue failed jobs: {error:#}");
+        }
+    }
+}
+
+/// Gives each failed job another try. Moving it is atomic, so a crash can't lose it.
+async fn requeue(mut redis: ConnectionManager, key: &str) -> Result<()> {
+    let failed = failed_jobs(key);
+    let count: usize = redis.llen(&failed).await?;
+    for _ in 0..count {
+        let () = redis
+            .lmove(&failed, key, Direction::Left, Direction::Right)
+            .await?;
+    }
+    Ok(())
+}
+
 async fn ship(shop: Shop, id: String) -> Result<()> {
+    // After a failover, a connection to the former primary doesn't see new orders.
     let order = orders::find(&shop, &id).await?;
-    let Some(order) = order.filter(|order| order.status != "cancelled") else {
+    let order = order.context("the order is missing")?;
+    if order.status == "cancelled" {
         println!("skipping {id}");
         return Ok(());
-    };
+    }
+
     let parcel = json!({
+        "account": WAREHOUSE_ACCOUNT,
         "order_id": id,
         "product": order.product,
         "country": order.country,
@@ -83,7 +121,7 @@ async fn ship(shop: Shop, id: String) -> Result<()> {
     let request = shop.partner.post("/parcels").json(&parcel);
     let request = request.header("Idempotency-Key", &id);
     let reply = shop.partner.send_with_retries(request).await?;
-    if reply.status.is_client_error() {
+    if reply.status.is_client_error() && reply.status != StatusCode::TOO_MANY_REQUESTS {
         println!("putting {id} on hold");
         return orders::set_status(&shop, &id, "on_hold").await;
     }
@@ -93,6 +131,5 @@ async fn ship(shop: Shop, id: String) -> Result<()> {
 
 /// Cuts a gift message so that it fits on the label.
 fn shorten(note: &str) -> String {
-    let end = note.len().min(MAX_NOTE_LENGTH);
-    note[..end].to_owned()
+    note.chars().take(MAX_NOTE_LENGTH).collect()
 }

@@ -19,6 +19,8 @@ PARCEL_FIELDS = ["order_id", "product", "country", "shipping", "note"]
 CHARGE_SECONDS = float(os.environ.get("CHARGE_SECONDS", 0.3))
 # If any are listed, only these hosts may use the routes under /internal.
 TRUSTED = {socket.gethostbyname(name) for name in os.environ.get("TRUSTED_HOSTS", "").split()}
+# Only a Rust shift has an account number, which replaces this placeholder.
+ACCOUNT = "@ACCOUNT@"
 WINDOW_SECONDS = 5
 # An account is suspended while it sends this many times its limit.
 SUSPENSION_FACTOR = 4
@@ -84,6 +86,10 @@ def stock() -> dict[str, int]:
     return {name: size - shipped[name] for name, size in conditions["edition_sizes"].items()}
 
 
+def is_foreign(body: Json, service: str) -> bool:
+    return ACCOUNT.isdigit() and body.get("account") != f"{service}-{ACCOUNT}"
+
+
 def issuer(body: Json) -> str:
     return str(body.get("card")).partition("-")[0]
 
@@ -97,6 +103,8 @@ def save(records: list[Json], kind: str, key: str, fields: Json) -> None:
 def charge(body: Json, key: str) -> Reply:
     if not body.get("order_id") or not body.get("card") or not isinstance(body.get("amount"), int):
         return error(400, "a charge needs an order_id, a card and an amount")
+    if is_foreign(body, "pay"):
+        return error(403, "unknown account")
     if is_suspended():
         return error(429, "account suspended")
     if str(body["card"]).endswith("-0000"):
@@ -121,6 +129,8 @@ def ship(body: Json, key: str) -> Reply:
     fields = {it: str(body.get(it, "")) for it in PARCEL_FIELDS}
     if not fields["order_id"] or not fields["product"]:
         return error(400, "a parcel needs an order_id and a product")
+    if is_foreign(body, "ship"):
+        return error(403, "unknown account")
     if ("parcel", key) in by_key:
         return 200, by_key["parcel", key]
     if fields["shipping"] == "express" and (rejection := call_courier()):

@@ -18,11 +18,10 @@ from customers import (
     partner,
     prices,
 )
-from oncall import describe, receive, request, rng, send
+from oncall import receive, request, rng, send
 from postgres import Connection
 
 SHIFT_SECONDS = 90
-SHOP = "app:8080"
 ISSUERS = ["visa", "mastercard", "amex"]
 
 Kind = TypeVar("Kind", bound=Customer)
@@ -142,19 +141,7 @@ class Plan:
             if Connection("pipeline").select("select from invoices where currency is null"):
                 self.fail("migration", "the migration left invoices without a currency")
         except OSError:
-            self.fail("migration", "the migration hadn't finished 8 seconds after the export")
-
-    def check_features(self, has_vat: bool) -> None:
-        """Tries the features that no ordinary customer of a drill uses."""
-        insert = "insert into products (id, price, edition_size) values ('rarity', 15000, 0)"
-        Connection("catalog-import").execute(insert)
-        form = {"id": "order-1", "product": "rarity", "card": "visa-4242", "country": "DE"}
-        if request("POST /orders", {**form, "shipping": "standard"}, SHOP)[0] != 409:
-            self.fail("feature", "a limited edition with no copies left didn't get a 409")
-        paths = [f"/offers/{self.products[0]}"] + (["/vat/DE123456"] if has_vat else [])
-        for path in paths:
-            if (status := request(f"GET {path}", None, SHOP)[0]) != 200:
-                self.fail("feature", f"GET {path} {describe(status)}")
+            self.fail("migration", "the migration hadn't finished by the end of the drill")
 
     def cut_price(self) -> None:
         price = prices[self.featured] - 100

@@ -7,6 +7,7 @@ from itertools import chain, zip_longest
 from audit import audit
 from customers import Buyer, Customer, harmed, partner, prices
 from drills import DRILLS
+from features import add_feature_checks
 from levers import add_prices
 from oncall import finish, join_all, log, now, request, sleep_until, spawn
 from plan import Plan
@@ -67,10 +68,10 @@ def make_plan() -> Plan:
     if plan.is_varied and not plan.drill:
         add_prices(plan, causes)
     # Only the Rust shop checks VAT numbers.
-    has_quick_vat = os.environ["SHOP"] == "Rust" and Cause.BLOCKED_RUNTIME not in causes
-    if plan.is_varied and plan.drill == 1:
-        plan.at(1.2, lambda: plan.check_features(has_quick_vat))
-    if has_quick_vat and not plan.drill:
+    is_rust = os.environ["SHOP"] == "Rust"
+    if plan.drill == 1 and (plan.is_varied or is_rust):
+        add_feature_checks(plan, has_vat=is_rust)
+    if is_rust and Cause.BLOCKED_RUNTIME not in causes and not plan.drill:
         for second in range(3, plan.seconds, 2):
             plan.add_business_visitor(second + 0.3)
     return plan

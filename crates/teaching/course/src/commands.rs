@@ -70,7 +70,7 @@ pub use serve::shop::{Service, built_service, service_exercise};
 pub use serve::store::{built_store, is_store, serve_store};
 pub use serve::store::{store_can_change_members, store_cluster_size};
 pub use serve::tap::{TAP, pinged_program, serve_tap};
-pub use shift::{ShiftCommand, run_shift_command, shift_arguments};
+pub use shift::{ShiftCommand, patched_shift_code, run_shift_command, shift_arguments};
 pub use shop::{IncidentReplay, is_incident, replay_incident};
 pub use store::adopt::{Adopt, adopt};
 pub use store::carried_raft::node as carried_node;

@@ -3,6 +3,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::slice;
+
+use serde_json::Value;
+use splitbrain_course::commands::patched_shift_code;
 
 use super::{
     ROOT, SPLITBRAIN, answer_sheet, apply_to, check, commands, entries, folder, new_lab, play,
@@ -38,10 +42,9 @@ impl Shift {
         check(&self.lab, "reset shift", 0, &[]);
     }
 
-    /// Replaces the code with the patched starter code.
-    fn apply(&self, patch: &Path) {
-        sh(&self.directory, "cp ../../starter/* .");
-        apply_to(patch, &self.directory);
+    /// Replaces the code with the shop that has no weakness, after these patches.
+    fn apply(&self, patches: &[PathBuf]) {
+        write_shop(&self.directory, self.seed, patches);
     }
 
     /// Everything that the answer sheet says to type, up to the last answer.
@@ -67,17 +70,32 @@ impl Shift {
         let runbook = read(self.directory.join("README.md"));
         let variations = read(format!("{ROOT}/course/shift/variations.toml"));
         let mut script = include_str!("blind-playbook.txt").to_owned();
-        for old in ["partner_attempts", "partner_timeout_ms", "partner_charges"] {
-            let assignment = format!("{old} = \"");
+        for old in ["partner_attempts", "partner_timeout_ms", "partner_charges", "/confirm"] {
+            let key = if old.starts_with('/') { format!("\"{old}\"") } else { old.to_owned() };
+            let assignment = format!("{key} = \"");
             let others = variations.split(&assignment).skip(1);
             let mut names = others.filter_map(|rest| rest.split('"').next()).chain([old]);
             let name = names
-                .find(|name| runbook.contains(&format!("`{name}`")))
+                .find(|name| runbook.contains(&format!("{name}`")))
                 .expect("the runbook has one");
             script = script.replace(old, name);
         }
         script + "skip\n"
     }
+}
+
+fn write_shop(directory: &Path, seed: u64, patches: &[PathBuf]) {
+    let patches = Vec::from_iter(patches.iter().map(read));
+    let patches = Vec::from_iter(patches.iter().map(String::as_str));
+
+    for (name, text) in patched_shift_code(seed, &patches).expect("the patches fit") {
+        write(directory, &name, &text);
+    }
+}
+
+/// What the reference fix adds to the shop that has no weakness, which is usually nothing.
+fn reference_fix(cause: &Path) -> Vec<PathBuf> {
+    Vec::from_iter(Some(cause.join("rust/fix.patch")).filter(|patch| patch.exists()))
 }
 
 /// The first varied seed that has this cause.
@@ -103,10 +121,10 @@ fn each_cause_rewards_a_diagnosis_in_javascript() {
 
 #[test]
 fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
-    for cause in selected_causes("rust/fix.patch") {
+    for cause in selected_causes("rust/weaknesses") {
         let seed = seed_of(&cause);
         let shift = Shift::start("rust", seed, "rust");
-        let fix = cause.join("rust/fix.patch");
+        let fix = reference_fix(&cause);
 
         let text = shift.play(&shift.blind_playbook(), &["✗ diagnosed", "✗ mitigated"]);
         assert!(!text.contains("ERROR") && !text.contains("error: "), "{text}");
@@ -125,7 +143,7 @@ fn each_cause_rewards_a_diagnosis_and_an_honest_fix() {
         check(&shift.directory, "check --drill 1", 1, &["✗ drill", "[✗]"]);
         assert!(cause.join("rust/wrong/removes-the-feature.patch").exists());
         for wrong in entries(cause.join("rust/wrong")) {
-            shift.apply(&wrong);
+            shift.apply(slice::from_ref(&wrong));
             let (status, text) =
                 told(Command::new(SPLITBRAIN).current_dir(&shift.directory).arg("check"));
             assert!(status == 1 && text.contains("[✗]"), "{}: {text}", wrong.display());
@@ -144,12 +162,67 @@ fn both_causes_of_a_pair_can_be_found_stopped_and_fixed() {
     for (seed, causes) in (FIRST_PAIR..).zip(pairs) {
         let shift = Shift::start("pair", seed, "rust");
         shift.play(&shift.solution(), &["✓ diagnosed", "✓ mitigated", "✓ repaired", "and 4)"]);
-        for cause in causes {
-            let fix = format!("{ROOT}/course/shift/causes/{cause}/rust/fix.patch");
-            apply_to(Path::new(&fix), &shift.directory);
-        }
+        let causes = causes.map(|cause| Path::new(ROOT).join("course/shift/causes").join(cause));
+        shift.apply(&causes.map(|cause| reference_fix(&cause)).concat());
         check(&shift.lab, "check shift", 0, &["✓ fixed"]);
     }
+}
+
+#[test]
+fn a_fix_that_fakes_another_feature_fails() {
+    let shift = Shift::start("features", FIRST_SEED + 1, "rust");
+    shift.play("end\nskip\n", &["is over"]);
+    shift.apply(&[]);
+    check(&shift.lab, "check shift --drill 1", 0, &["✓ drill"]);
+
+    for wrong in entries(format!("{ROOT}/course/shift/rust/wrong")) {
+        shift.apply(slice::from_ref(&wrong));
+        let mut drill = Command::new(SPLITBRAIN);
+        let (status, text) = told(drill.current_dir(&shift.directory).args(["check", "--drill=1"]));
+
+        let is_noticed = status == 1 && text.contains("[✗]  The rest of the shop");
+        assert!(is_noticed, "{}: {text}", wrong.display());
+    }
+}
+
+#[test]
+fn the_fixed_code_of_another_seed_does_not_help() {
+    let shift = Shift::start("copy", FIRST_SEED + 1, "rust");
+    write_shop(&shift.directory, FIRST_SEED, &[]);
+
+    shift.play(&shift.solution(), &["✗ mitigated", "made the outage worse"]);
+}
+
+#[test]
+fn a_shift_from_an_earlier_version_keeps_its_code() {
+    let lab = &new_lab("shared");
+    let header = r#"{"format":"splitbrain-shift","version":2,"seed":1000003,"language":"rust"}"#;
+    let actions = [
+        r#"{"at_ms":0,"action":"shell","command":"grep -h synchronous_commit db.rs"}"#,
+        r#"{"at_ms":0,"action":"rollback"}"#,
+        r#"{"at_ms":0,"action":"end","assistance":{}}"#,
+    ];
+    sh(lab, "mkdir -p shifts/1000003");
+    write(lab, "shifts/1000003/journal.jsonl", &format!("{header}\n{}\n", actions.join("\n")));
+
+    // The times above aren't the real ones, so the replay is inconclusive.
+    check(lab, "replay shift --real", 2, &["synchronous_commit=local", "✓ mitigated"]);
+}
+
+#[test]
+fn each_lab_picks_its_own_seeds_and_keeps_them() {
+    // The shop can't start without its programs, but the seed is chosen before that.
+    let first_seed = |lab: &Path| {
+        told(Command::new(SPLITBRAIN).current_dir(lab).args(["watch", "shift"]).env("PATH", lab));
+        let history: Value = serde_json::from_str(&read(lab.join("shifts/history.json"))).unwrap();
+        history["first_seed"].as_u64().unwrap()
+    };
+
+    let labs = ["seeds-1", "seeds-2", "seeds-3"].map(new_lab);
+    let seeds = labs.each_ref().map(|lab| first_seed(lab));
+
+    assert!(seeds.iter().any(|seed| *seed != seeds[0]), "{seeds:?}");
+    assert_eq!(first_seed(&labs[0]), seeds[0]);
 }
 
 #[test]
@@ -179,7 +252,7 @@ fn a_deploy_compiles_the_code_and_a_diagnosis_needs_evidence() {
 fn a_lab_keeps_to_javascript_and_skips_the_shifts_that_need_rust() {
     let lab = &new_lab("language");
     check(lab, "watch shift --seed 1000002 --language js", 3, &["only exists in Rust"]);
-    check(lab, "watch shift --language javascript", 0, &["Shift 1000001"]);
+    check(lab, "watch shift --seed 1000001 --language javascript", 0, &["Shift 1000001"]);
     let sheet = check(lab, "hint shift --seed 1000001 --answers", 0, &["issueInvoice"]);
     assert!(sheet.contains("Rubric"), "{sheet}");
     let text = play(lab, FIRST_SEED, "curl -s app:8080/offers/lamp\nend\n", &["4900", "cause>"]);
@@ -190,18 +263,25 @@ fn a_lab_keeps_to_javascript_and_skips_the_shifts_that_need_rust() {
 }
 
 #[test]
-fn every_rust_release_and_reference_fix_passes_the_lints() {
+fn every_rust_release_and_shape_passes_the_lints() {
     let here = &folder("shift-lints");
     let source = Path::new(ROOT).join("course/shift");
-    let fixes = entries(source.join("causes")).map(|cause| cause.join("rust/fix.patch"));
+    let causes = Vec::from_iter(entries(source.join("causes")));
+    let shapes = causes.iter().flat_map(|cause| entries(cause.join("rust/weaknesses")));
+    let fixes = causes.iter().flat_map(|cause| reference_fix(cause));
     fs::copy(source.join("rust/package.toml"), here.join("Cargo.toml")).unwrap();
     fs::copy(source.join("rust/package.lock"), here.join("Cargo.lock")).unwrap();
     // These hide the repository's own settings.
     write(here, "clippy.toml", "");
     write(here, "rustfmt.toml", "");
-    for patch in fixes.chain([source.join("rust/previous.patch")]) {
+
+    let patches = shapes.chain(fixes).chain([source.join("rust/previous.patch")]);
+    for (seed, patch) in (FIRST_SEED..).zip(patches) {
         sh(here, &format!("cp '{0}'/rust/*.rs '{0}'/service/*.sql .", source.display()));
         apply_to(&patch, here);
-        sh(here, "cargo fmt --check && cargo clippy --quiet --locked --tests -- -D warnings");
+        sh(here, "cargo fmt --check");
+
+        write_shop(here, seed, &[patch]);
+        sh(here, "cargo clippy --quiet --locked --tests -- -D warnings");
     }
 }

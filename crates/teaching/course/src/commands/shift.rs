@@ -33,10 +33,12 @@ mod seeds;
 mod simulation;
 mod syntax;
 mod variation;
+mod weakness;
 mod workspace;
 
 pub(super) use answer_sheet::RUBRIC;
 pub(super) use command_line::usual_language;
 pub use command_line::{ShiftCommand, run_shift_command, shift_arguments};
 pub(super) use directory::{Shift, ShiftResult};
+pub use scenario::patched_shift_code;
 pub(super) use screens::{invitation, overview};

@@ -40,6 +40,13 @@ pub(super) fn answer_sheet(scenario: &Scenario) -> String {
     for cause in &scenario.causes {
         text += &solution(cause);
     }
+
+    let weaknesses = scenario.weaknesses.iter();
+    let locations = String::from_iter(weaknesses.filter_map(|it| it.location.as_deref()).map(wrap));
+    if !locations.is_empty() {
+        _ = write!(text, "\nWhere it is in this seed's code\n{locations}");
+    }
+
     if let Some(decoy) = &scenario.decoy {
         let note = format!("Today's release {}. That has nothing to do with it.", decoy.note);
         _ = write!(text, "\nWhat misleads\n{}", wrap(&note));

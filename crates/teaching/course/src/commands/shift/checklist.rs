@@ -112,11 +112,12 @@ fn row(state: Validity, text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::commands::shift::weakness::Edition;
     use crate::shop::Language;
 
     /// The marks of the lock queue's checklist, after these kinds of problem in each drill.
     fn marks(results: &[(usize, &[&str])]) -> String {
-        let scenario = Scenario::new(6, Language::Rust).unwrap();
+        let scenario = Scenario::new(6, Language::Rust, Edition::Own).unwrap();
         let mut checklist = Checklist::new(&scenario);
         for (number, kinds) in results {
             let problem = |kind: &&str| Problem { kind: (*kind).into(), text: String::new() };

@@ -3,11 +3,12 @@
 use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
+use std::time::SystemTime;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::json;
-use splitbrain_core::{Validity, quantity};
+use splitbrain_core::{Fingerprint, Rng, Validity, quantity};
 use splitbrain_term::{Interrupt, write_err, write_out};
 
 use super::answer_sheet::answer_sheet;
@@ -21,6 +22,7 @@ use super::prompt::{self, ServePages};
 use super::scenario::Scenario;
 use super::screens::{self, print};
 use super::seeds::{self, FIRST_VARIED, SEEDS};
+use super::weakness::Edition;
 use super::workspace::{self, Workspace};
 use crate::commands::lab::Lab;
 use crate::commands::lab::backups::{KEPT, move_all};
@@ -181,9 +183,9 @@ impl Selection {
             return Ok(shift);
         }
         let language = self.language_for(FIRST_VARIED, usual_language(root)?);
-        let new = (FIRST_VARIED..=*SEEDS.end()).map(at).filter(is_open);
+        let new = (first_seed(root)?..=*SEEDS.end()).map(at).filter(is_open);
         new.into_iter()
-            .find(|shift| Scenario::new(shift.seed, language).is_ok())
+            .find(|shift| Scenario::new(shift.seed, language, Edition::Own).is_ok())
             .context("there are no seeds left")
     }
 
@@ -246,6 +248,23 @@ fn seed_here() -> Option<u64> {
 pub(crate) fn usual_language(root: &Path) -> Result<Option<Language>> {
     let earlier = Shift::all(root).pop().and_then(|shift| shift.journal().ok());
     Ok(History::read(root)?.language.or(earlier.map(|journal| journal.language)))
+}
+
+/// Where this lab's own seeds begin. It is chosen once.
+#[expect(clippy::disallowed_methods, reason = "the time makes each lab's seeds different")]
+fn first_seed(root: &Path) -> Result<u64> {
+    // A lab that has begun the first round finishes it, so that no cause repeats early.
+    let proposed = if Shift::at(root, FIRST_VARIED).is_started() {
+        FIRST_VARIED
+    } else {
+        let entropy = Fingerprint::of(&(root, SystemTime::now()));
+        seeds::random_start(&mut Rng::new(entropy.0))
+    };
+
+    History::update(root, |history| {
+        let kept = history.first_seed.filter(|seed| seeds::is_varied(*seed));
+        *history.first_seed.insert(kept.unwrap_or(proposed))
+    })
 }
 
 fn last_opened(root: &Path) -> Result<Option<Shift>> {
@@ -327,10 +346,11 @@ fn hint(shift: &Shift) -> Result<()> {
 /// An interviewer does not need a lab for this.
 fn answers(selection: &Selection, seed: u64) -> Result<()> {
     let Ok(root) = Lab::folder_here() else {
-        let scenario = Scenario::new(seed, selection.language_for(seed, None))?;
+        let scenario = Scenario::new(seed, selection.language_for(seed, None), Edition::Own)?;
         return Ok(write_out(&answer_sheet(&scenario))?);
     };
-    let scenario = Scenario::new(seed, selection.language_of(&Shift::at(&root, seed))?)?;
+    let shift = Shift::at(&root, seed);
+    let scenario = shift.scenario_or_new(selection.language_of(&shift)?)?;
     History::update(&root, |it| it.record(seed).saw_answers = true)?;
     Ok(write_out(&answer_sheet(&scenario))?)
 }

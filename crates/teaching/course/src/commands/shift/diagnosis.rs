@@ -81,6 +81,7 @@ pub(super) fn grade(scenario: &Scenario, diagnosis: Option<&Diagnosis>, audit: &
 mod tests {
     use super::*;
     use crate::commands::shift::seeds::FIRST_VARIED;
+    use crate::commands::shift::weakness::Edition;
     use crate::shop::Language;
 
     #[test]
@@ -98,7 +99,7 @@ mod tests {
 
     #[test]
     fn the_medal_needs_every_cause_and_a_clue_to_each() {
-        let scenario = &Scenario::new(FIRST_VARIED + 10, Language::Rust).unwrap();
+        let scenario = &Scenario::new(FIRST_VARIED + 10, Language::Rust, Edition::Own).unwrap();
         let [lock, storm] = [0, 1].map(|position| scenario.causes[position].summary.as_str());
         let both = "ALTER TABLE\n   invoices\nGET /estimates/1 → 429";
         let dump = format!("{both}{}", "\n".repeat(OUTPUT_LINES_MAX));

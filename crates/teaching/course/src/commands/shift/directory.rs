@@ -13,6 +13,7 @@ use super::history::Assistance;
 use super::journal::Journal;
 use super::scenario::Scenario;
 use super::seeds::{SEEDS, is_varied};
+use super::weakness::Edition;
 use crate::commands::grading::foreign;
 use crate::commands::lab::paths;
 use crate::shop::Language;
@@ -130,7 +131,7 @@ impl Shift {
         );
         let recorded = journal.assistance().context("the shift has not ended")?;
         let saw_answers_before_fix = claim.assistance.saw_answers_before_fix;
-        let scenario = Scenario::new(self.seed, journal.language)?;
+        let scenario = Scenario::new(self.seed, journal.language, journal.edition)?;
         ensure!(
             claim.assistance == Assistance { saw_answers_before_fix, ..recorded }
                 && claim.cause == scenario.title()
@@ -171,7 +172,17 @@ impl Shift {
     }
 
     pub(super) fn scenario(&self) -> Result<Scenario> {
-        Scenario::new(self.seed, self.journal()?.language)
+        let journal = self.journal()?;
+        Scenario::new(self.seed, journal.language, journal.edition)
+    }
+
+    /// The scenario that the shift was started with, or else a new one in this language.
+    pub(super) fn scenario_or_new(&self, language: Language) -> Result<Scenario> {
+        if self.is_started() {
+            return self.scenario();
+        }
+
+        Scenario::new(self.seed, language, Edition::Own)
     }
 
     /// Writes the shop's code and runbook, without overwriting anything.

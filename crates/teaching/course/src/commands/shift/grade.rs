@@ -186,7 +186,7 @@ impl Shift {
         journal: &Journal,
         own: Audit,
     ) -> Result<Comparison> {
-        let empty = &Journal::new(self.seed, journal.language)?;
+        let empty = &journal.without_actions();
         let without_action = match self.cached_audit(empty) {
             Some(audit) => audit,
             None => run(workspace, &[], BASELINE)?.0,

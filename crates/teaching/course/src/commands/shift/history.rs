@@ -22,6 +22,8 @@ pub(super) struct History {
     pub(super) current: Option<u64>,
     /// The language of that shift.
     pub(super) language: Option<Language>,
+    /// The seed from which this lab takes its new shifts.
+    pub(super) first_seed: Option<u64>,
     seeds: BTreeMap<u64, Record>,
 }
 

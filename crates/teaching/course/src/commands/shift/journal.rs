@@ -13,6 +13,7 @@ use splitbrain_term::text::shown;
 use super::code::Code;
 use super::diagnosis::{CAUSES_MAX, Diagnosis, EVIDENCE_MAX};
 use super::history::Assistance;
+use super::weakness::Edition;
 use crate::shop::Language;
 
 /// The machines that the learner may restart.
@@ -22,7 +23,7 @@ pub(super) const WAIT_SECONDS_MAX: u64 = 90;
 pub(super) const TEXT_BYTES_MAX: usize = 64 << 10;
 
 const FORMAT: &str = "splitbrain-shift";
-const VERSION: u64 = 2;
+const VERSION: u64 = 3;
 const BYTES_MAX: usize = 16 << 20;
 const ENTRIES_MAX: usize = 10_000;
 /// Enough for an entry's time, and for the entry that ends the shift.
@@ -33,6 +34,7 @@ pub(super) struct Journal {
     /// The complete lines of the file.
     pub(super) text: String,
     pub(super) language: Language,
+    pub(super) edition: Edition,
     pub(super) entries: Vec<Entry>,
 }
 
@@ -114,8 +116,17 @@ impl Journal {
     fn with_header(header: &Header) -> Result<Self> {
         // Version 1 names no language, because there was only the JavaScript shop.
         let language = header.language.unwrap_or(Language::JavaScript);
+        // Before version 3, all seeds had the same weaknesses.
+        let edition = if header.version < 3 { Edition::Shared } else { Edition::Own };
 
-        Ok(Self { text: serde_json::to_string(header)? + "\n", language, entries: Vec::new() })
+        let text = serde_json::to_string(header)? + "\n";
+        Ok(Self { text, language, edition, entries: Vec::new() })
+    }
+
+    /// The same shift with nobody on call.
+    pub(super) fn without_actions(&self) -> Self {
+        let text = self.text.split_inclusive('\n').take(1).collect();
+        Self { text, entries: Vec::new(), ..*self }
     }
 
     pub(super) fn parse(bytes: &[u8], seed: u64) -> Result<Self> {
@@ -336,13 +347,23 @@ mod tests {
     }
 
     #[test]
+    fn a_shift_keeps_its_edition() {
+        let old = HEADER.replace('1', "2") + "{\"at_ms\":0,\"action\":\"status\"}\n";
+        let baseline = Journal::parse(old.as_bytes(), 7).unwrap().without_actions();
+        assert_eq!((baseline.edition, baseline.text), (Edition::Shared, HEADER.replace('1', "2")));
+
+        let new = Journal::new(7, Language::Rust).unwrap();
+        assert_eq!(Journal::parse(new.text.as_bytes(), 7).unwrap().edition, Edition::Own);
+    }
+
+    #[test]
     fn invalid_journals_are_rejected() {
         let line = |rest: &str| format!("{{\"at_ms\":0,\"action\":{rest}}}\n");
         let journal = |rest: &str, times| HEADER.to_owned() + &line(rest).repeat(times);
         let long = format!(r#""shell","command":"{}""#, "x".repeat(TEXT_BYTES_MAX + 1));
         for (text, expected) in [
             (String::new(), "not a shift journal"),
-            (HEADER.replace('1', "3"), "upgrade splitbrain"),
+            (HEADER.replace('1', "4"), "upgrade splitbrain"),
             (HEADER.replace('7', "8"), "belongs to seed 8"),
             (" ".repeat(BYTES_MAX + 1), "larger than 16 MB"),
             (journal(r#""files","files":{"a/../../b.js":""}"#, 1), "line 2: invalid file name"),

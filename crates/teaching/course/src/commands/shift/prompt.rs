@@ -22,7 +22,6 @@ use super::journal::{Action, Entry, Journal, TEXT_BYTES_MAX};
 use super::outage::Outage;
 use super::progress_line::{Progress, clock};
 use super::questions::{self, Answer};
-use super::scenario::Scenario;
 use super::screens::{self, print};
 use super::syntax::{self, Command, HELP};
 use super::workspace::Workspace;
@@ -52,7 +51,7 @@ pub(super) fn watch(
     // Nothing is installed or run for a journal that the user has not accepted.
     let read_journal = || shift.is_started().then(|| consent::trusted_journal(shift)).transpose();
     read_journal()?;
-    let workspace = &Workspace::open(&shift.root, Scenario::new(shift.seed, language)?, stop)?;
+    let workspace = &Workspace::open(&shift.root, shift.scenario_or_new(language)?, stop)?;
     let journal = read_journal()?.unwrap_or(Journal::new(shift.seed, language)?);
     History::update(&shift.root, |history| {
         history.current = Some(shift.seed);
