@@ -128,6 +128,9 @@ pub(crate) enum Command {
     Watch {
         /// The exercise or milestone to open, or 'store' [default: the current one]
         exercise: Option<String>,
+        /// The interviewer's number, for 'watch interview' in the repository of your database
+        #[arg(long, requires = "exercise")]
+        seed: Option<u64>,
     },
     /// Show the next hint for a failing exercise
     #[command(after_help = "For an on-call shift: splitbrain hint shift [--seed N] [--answers]")]

@@ -226,7 +226,8 @@ fn run(cli: Cli) -> Result<u8> {
             project_hint::reject_misspelled_system_file(&folder)?;
             course::init(&folder)
         }
-        Some(Command::Watch { exercise }) => course::watch(exercise.as_deref(), beside),
+        Some(Command::Watch { exercise, seed: None }) => course::watch(exercise.as_deref(), beside),
+        Some(Command::Watch { .. }) => bail!(database::MISPLACED_SEED),
         Some(Command::Hint { exercise }) => course::hint(exercise.as_deref()),
         Some(Command::Reset(options)) => course::reset(&options),
         Some(Command::Adopt(options)) => course::adopt(&options),

@@ -35,6 +35,7 @@ mod learning_path;
 mod limits;
 mod measured;
 mod migration;
+mod milestones;
 pub mod project;
 mod settings;
 pub mod shop;

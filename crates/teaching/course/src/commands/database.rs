@@ -3,14 +3,14 @@
 //! The package knows nothing of splitbrain. Each test of a milestone is a `system.toml` with fixed
 //! scenarios, which `splitbrain sim` runs like any other.
 //!
-//! Read `milestones`, `system_file` and `check` first.
+//! Read `crate::milestones`, `system_file` and `check` first.
 
 mod build;
 mod check;
 mod failure;
 mod init;
+mod interview;
 mod journal;
-mod milestones;
 mod progress;
 mod screens;
 mod simulation;
@@ -26,8 +26,8 @@ use anyhow::{Result, bail};
 use super::lab::Lab;
 use super::lab::trust::{Code, Consent};
 use super::say;
+pub(crate) use crate::milestones::{Milestone, milestones};
 pub use init::init_database;
-pub(crate) use milestones::{Milestone, milestones};
 pub(crate) use progress::{Progress, Standing};
 
 /// A repository in which `splitbrain init --database` has run.

@@ -43,7 +43,7 @@ use super::grading::scratch;
 use super::lab::snapshot::{Snapshot, Version};
 use super::lab::{Lab, Record, paths, solutions};
 use super::progress::overview;
-use super::progress::route::Route;
+use super::progress::route::{self, Route};
 use super::reset::{blank_page, reset_exercise};
 use super::serve::store::milestone;
 use super::store::upgrade;
@@ -131,6 +131,7 @@ pub fn watch(name: Option<&str>, serve_pages: fn(&Path) -> Result<OpenPage>) -> 
     watch.end(&receiver);
     scratch::clear();
     match watch.leaving_for {
+        Some(Stop::Milestone(_)) => next_stop::start_milestone(&watch.lab, &executable?),
         Some(Stop::Shift(_)) => next_stop::start_shift(&executable?),
         Some(Stop::Analysis) => next_stop::start_analysis(),
         Some(Stop::Lesson(_)) | None => ended,
@@ -165,7 +166,7 @@ struct Watch {
     prebuilding: Option<Status>,
     /// Whether the builds that follow the current exercise have been queued.
     has_planned_builds: bool,
-    /// The shift or analysis that starts when the loop ends.
+    /// The milestone, shift or analysis that starts when the loop ends.
     leaving_for: Option<Stop>,
     style: Style,
     sender: Sender<Event>,
@@ -644,7 +645,7 @@ impl Watch {
             },
             'f' => return note::prompt(&self.lab, self.folder),
             'l' => {
-                self.view = Some(View::List(List::new(self.folder)));
+                self.view = Some(View::List(List::new(route::path(&self.lab), self.folder)));
                 return Ok(String::new());
             }
             's' => {

@@ -12,13 +12,13 @@ use splitbrain_term::{Interrupt, clear_status, show_status, write_err, write_out
 
 use super::failure::Failures;
 use super::journal::Bug;
-use super::milestones::Test;
 use super::progress::Pass;
-use super::simulation::{Outcome, Simulation};
+use super::simulation::{Outcome, SHRINK_RUNS, Simulation};
 use super::sources::Sources;
 use super::{Database, Milestone, Progress, Standing, build, init, milestones, screens};
 use crate::commands::lab::trust::Code;
 use crate::commands::page_columns;
+use crate::milestones::Test;
 
 const FAILED: u8 = 1;
 const INCONCLUSIVE: u8 = 2;
@@ -204,7 +204,8 @@ impl<'a> Checker<'a> {
 
     fn simulate(&self, test: &Test, seed: Option<u64>) -> Result<Outcome> {
         let show = &|text: &str| self.show_status(text);
-        let simulation = Simulation { database: self.database, stop: self.stop, show };
+        let Self { database, stop, .. } = *self;
+        let simulation = Simulation { database, stop, show, shrink_runs: SHRINK_RUNS };
 
         simulation.run(test, seed.map(|seed| seed..seed.saturating_add(1)))
     }

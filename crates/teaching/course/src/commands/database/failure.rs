@@ -9,14 +9,18 @@ use anyhow::Result;
 use serde::{Deserialize, Serialize};
 
 use super::Database;
-use super::milestones::Test;
 use super::simulation::Outcome;
 use super::sources::Sources;
 use crate::commands::lab::paths;
+use crate::milestones::Test;
 
 const FILE: &str = ".splitbrain/failures.json";
 
 const NO_FAILURE: &str = "There is no failing test. Run 'splitbrain check' first.\n";
+
+const START_HINT: &str = "Your program has to read the options in milestones/README.md, listen on \
+                          the address after --listen, and keep running. Try that command line \
+                          with 'cargo run'.\n";
 
 /// At most one failure for each test, with the latest at the end.
 #[derive(Serialize, Deserialize, Default)]
@@ -40,6 +44,10 @@ pub(super) fn next_hint(database: &Database) -> Result<String> {
     let mut failures = Failures::load(database);
     let Some(failure) = failures.0.last_mut() else { return Ok(NO_FAILURE.into()) };
     let Some((_, test)) = Test::named(&failure.test) else { return Ok(NO_FAILURE.into()) };
+
+    if failure.report.starts_with("error: ") {
+        return Ok(START_HINT.into());
+    }
 
     let count = test.hints.len();
     failure.hints = count.min(failure.hints + 1);

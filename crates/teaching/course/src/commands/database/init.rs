@@ -17,7 +17,7 @@ pub(super) const BRIEFS: &str = "milestones";
 
 const SYSTEM: &str = "system.toml";
 /// From this milestone on, the database has three servers.
-const CLUSTER: &str = "three-servers";
+pub(super) const CLUSTER: &str = "three-servers";
 
 /// The files that become the learner's own, and where each comes from.
 const STARTERS: [(&str, &str); 3] = [

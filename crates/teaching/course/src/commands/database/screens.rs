@@ -6,12 +6,12 @@ use splitbrain_term::text::plural;
 
 use super::init::BRIEFS;
 use super::journal::Bug;
-use super::milestones::Test;
 use super::progress::Pass;
 use super::simulation::Outcome;
 use super::{Milestone, Progress, Standing, milestones};
 use crate::commands::page_columns;
 use crate::commands::wrap::fold;
+use crate::milestones::Test;
 
 /// The list of milestones. `version` is that of the current code.
 pub(super) fn overview(progress: &Progress, version: &str) -> String {

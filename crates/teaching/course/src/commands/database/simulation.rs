@@ -13,13 +13,13 @@ use splitbrain_builder::progress_of;
 use splitbrain_search::grade::PROGRESS;
 
 use super::Database;
-use super::milestones::Test;
 use super::system_file::TESTS;
 use crate::commands::lab::paths;
 use crate::commands::page_columns;
+use crate::milestones::Test;
 
 /// The most runs for shrinking. The scenarios are short already, and the learner waits.
-const SHRINK_RUNS: u32 = 6;
+pub(super) const SHRINK_RUNS: u32 = 6;
 
 const NO_SIMULATION: &str = "The guided store works without it: run 'splitbrain watch store' in \
                              your lab.";
@@ -29,6 +29,7 @@ pub(super) struct Simulation<'a> {
     pub(super) stop: &'a AtomicBool,
     /// Gets a line that says how far the test is.
     pub(super) show: &'a (dyn Fn(&str) + Sync),
+    pub(super) shrink_runs: u32,
 }
 
 pub(super) struct Outcome {
@@ -46,6 +47,8 @@ pub(super) struct Verdict {
     pub(super) findings: Vec<Finding>,
     pub(super) seed: Option<u64>,
     pub(super) runs: u64,
+    /// The directory of the saved run.
+    pub(super) run: Option<String>,
     remarks: Vec<(String, String)>,
     simulation: Option<bool>,
 }
@@ -69,7 +72,7 @@ impl Simulation<'_> {
 
         let mut command = Command::new(std::env::current_exe()?);
         command.current_dir(root).args(["sim", &system, "--json", "--progress"]);
-        command.arg(format!("--shrink={SHRINK_RUNS}"));
+        command.arg(format!("--shrink={}", self.shrink_runs));
         if seeds.end > 1 {
             paths::write(&root.join(&faults), scenarios.join("\n\n") + "\n")?;
             command.arg(format!("--seeds={}..{}", seeds.start, seeds.end));

@@ -3,13 +3,14 @@
 use std::fmt::Write as _;
 
 use super::build::{CLIENT, SERVER};
-use super::milestones::Test;
+use crate::milestones::Test;
 
 /// Where the files of the tests are written.
 pub(super) const TESTS: &str = ".splitbrain/tests";
 
 /// The servers that A, B and C stand for. In the first three orders, each has each letter once.
-const ORDERS: [[usize; 3]; 6] = [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2], [2, 1, 3], [3, 2, 1]];
+pub(super) const ORDERS: [[usize; 3]; 6] =
+    [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2], [2, 1, 3], [3, 2, 1]];
 
 const PEER_OPTIONS: &str = "--id $(({index} + 1)) --peer-listen 0.0.0.0:{peer-port} \\\n  \
                             --peers {db-1.peer},{db-2.peer},{db-3.peer}";
@@ -96,7 +97,7 @@ fn programs(test: &Test) -> String {
 }
 
 /// Replaces each word that is just A, B or C.
-fn with_servers(scenario: &str, order: [usize; 3]) -> String {
+pub(super) fn with_servers(scenario: &str, order: [usize; 3]) -> String {
     let is_separator = |letter: char| !letter.is_alphanumeric();
 
     let pieces = scenario.split_inclusive(is_separator).map(|piece| {
@@ -112,7 +113,7 @@ fn with_servers(scenario: &str, order: [usize; 3]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::database::milestones;
+    use crate::milestones::milestones;
 
     #[test]
     fn each_server_takes_each_place_in_a_scenario() {

@@ -12,7 +12,6 @@ use crate::commands::analysis::{Analysis, DIRECTORY};
 use crate::commands::lab::{Lab, paths};
 use crate::commands::shift;
 use crate::folder::Folder;
-use crate::learning_path::{position, stops};
 use crate::project::{STORE, project, steps_and_exercises};
 use crate::shop::incidents;
 use crate::tracks::{Track, tracks};
@@ -32,7 +31,7 @@ const NAME_WIDTH: usize = 20;
 pub(crate) fn list(lab: &Lab) -> String {
     let track = lab.current().ok().and_then(|current| {
         let track = Track::of(current);
-        (track.is_project() || position(current).is_none()).then_some(track)
+        (track.is_project() || route::path(lab).position(current).is_none()).then_some(track)
     });
     let table = match track {
         // The steps of a stage fill the screen.
@@ -48,8 +47,9 @@ pub(crate) fn list(lab: &Lab) -> String {
 /// The path, followed by everything that is not on it.
 pub(crate) fn everything(lab: &Lab) -> String {
     let mut text = path::table(lab) + "\nMore\n";
+    let path = route::path(lab);
     for track in tracks() {
-        let others = track.lessons.iter().copied().filter(|folder| position(folder).is_none());
+        let others = track.lessons.iter().copied().filter(|it| path.position(it).is_none());
         let others = Vec::from_iter(others);
         text += "\n";
         text += &if track.is_project() { stages(lab) } else { section(lab, track, &others) };
@@ -142,8 +142,9 @@ pub(crate) fn counted(folders: &[&Folder]) -> String {
 pub(crate) fn bar(lab: &Lab, route: Route) -> String {
     let Ok(current) = lab.current() else { return String::new() };
     let place = current.stage().map_or_else(|| paths::main(&lab.root, current), paths::text);
-    let (done, all) = if route.position(current).is_some() {
-        (stops().iter().filter(|stop| !route::is_open(lab, **stop)).count(), stops().len())
+    let (done, all) = if route.position(lab, current).is_some() {
+        let stops = route::path(lab).stops();
+        (stops.iter().filter(|stop| !route::is_open(lab, **stop)).count(), stops.len())
     } else {
         let track = &Track::of(current).lessons;
         (track.iter().filter(|folder| lab.is_done(folder)).count(), track.len())
@@ -185,19 +186,23 @@ mod tests {
             assert!(text.lines().count() < 24 && text.lines().all(|it| it.len() <= 80), "{text}");
             let marked = text.lines().find(|line| line.starts_with('>')).unwrap();
             assert!(marked.contains(&format!("...  {} ", current.name)), "{text}");
-            let next = if position(current).is_some() { current.name } else { "echo" };
+            let next = if route::path(&lab_at(current.name)).position(current).is_some() {
+                current.name
+            } else {
+                "echo"
+            };
             assert!(text.contains(&format!("path: splitbrain watch {next}\n")), "{text}");
         }
     }
 
     #[test]
     fn progress_leads_with_the_path_and_has_one_on_call_section() {
-        let text = everything(&lab_at("echo"));
+        let (text, own) = (everything(&lab_at("echo")), route::path(&lab_at("echo")));
         let (path, more) = text.split_once("\nMore\n").unwrap();
         for exercise in exercises().iter().chain(crate::shop::all()) {
             let row = format!("...  {} ", exercise.name);
-            assert_eq!(path.contains(&row), position(exercise).is_some(), "{row}");
-            assert_eq!(more.contains(&row), position(exercise).is_none(), "{row}");
+            assert_eq!(path.contains(&row), own.position(exercise).is_some(), "{row}");
+            assert_eq!(more.contains(&row), own.position(exercise).is_none(), "{row}");
         }
         let on_call = more.split("\n\n").find(|section| section.contains("shop-errors")).unwrap();
         assert!(on_call.contains("splitbrain watch shift"), "{on_call}");

@@ -1,10 +1,13 @@
 //! Decides what a learner does next: the next stop on the path, or the next exercise in a track.
 
 use crate::commands::analysis::{Analysis, DIRECTORY};
+use crate::commands::database::{Database, Progress};
+use crate::commands::init::shell_word;
 use crate::commands::lab::Lab;
 use crate::commands::shift::Shift;
 use crate::folder::Folder;
-use crate::learning_path::{Stop, position, stops};
+use crate::learning_path::{Path, Stop};
+use crate::milestones::milestones;
 use crate::project::STORE;
 use crate::shop::SHOP;
 use crate::tracks::Track;
@@ -25,8 +28,8 @@ impl Route {
     }
 
     /// The position of this exercise on the path, if the route follows the path from there.
-    pub(crate) fn position(self, folder: &Folder) -> Option<usize> {
-        position(folder).filter(|_| self == Self::Path)
+    pub(crate) fn position(self, lab: &Lab, folder: &Folder) -> Option<usize> {
+        path(lab).position(folder).filter(|_| self == Self::Path)
     }
 
     /// What to do after this exercise or step.
@@ -37,15 +40,14 @@ impl Route {
     /// What is left to do after this exercise or step, as far as it can be foreseen.
     pub(crate) fn upcoming(self, lab: &Lab, after: &Folder) -> Vec<Stop> {
         let next_lesson = lab.next(after);
-        let start = self.position(after);
+        let start = self.position(lab, after);
         let in_track = next_lesson.filter(|next| Track::of(after).has(next.name));
         if let (None, Some(next)) = (start, in_track) {
             return vec![Stop::Lesson(next)];
         }
-        // Stops that the learner has skipped come last.
-        let (earlier, later) = stops().split_at(start.unwrap_or(0));
-        let others = later.iter().chain(earlier).copied().filter(|stop| !stop.is(after));
-        let mut open = Vec::from_iter(others.filter(|stop| is_open(lab, *stop)));
+
+        let mut open = open_stops(lab, start.unwrap_or(0));
+        open.retain(|stop| !stop.is(after));
         if open.is_empty() {
             open.extend(next_lesson.map(Stop::Lesson));
         }
@@ -53,10 +55,41 @@ impl Route {
     }
 }
 
+/// The path of this lab. Milestones need Linux, and whoever has begun with the store keeps to it.
+pub(crate) fn path(lab: &Lab) -> Path {
+    let is_in_store = lab.current().is_ok_and(|current| current.stage().is_some());
+    let has_chosen_store = (is_in_store || lab.has_begun_project())
+        && database_progress(lab).is_none_or(|progress| progress.passed.is_empty());
+
+    if has_chosen_store || !cfg!(target_os = "linux") {
+        Path::GuidedStore
+    } else {
+        Path::OwnDatabase
+    }
+}
+
+/// What is left to do from this position of the path on. Skipped stops come last.
+pub(crate) fn open_stops(lab: &Lab, start: usize) -> Vec<Stop> {
+    let (earlier, later) = path(lab).stops().split_at(start);
+    let open = later.iter().chain(earlier).copied().filter(|stop| is_open(lab, *stop));
+
+    // Each milestone builds on the one before, so they keep their order.
+    let mut in_order = milestones().iter().map(Stop::Milestone).filter(|it| is_open(lab, *it));
+    let reorder = |stop| if let Stop::Milestone(_) = stop { in_order.next() } else { Some(stop) };
+    open.filter_map(reorder).collect()
+}
+
+fn database_progress(lab: &Lab) -> Option<Progress> {
+    Progress::load(&Database::of(lab)?).ok()
+}
+
 /// Whether the learner still has to do this.
 pub(crate) fn is_open(lab: &Lab, stop: Stop) -> bool {
     match stop {
         Stop::Lesson(folder) => lab.is_open(folder),
+        Stop::Milestone(milestone) => {
+            !database_progress(lab).is_some_and(|it| it.passed.contains_key(&milestone.name))
+        }
         Stop::Shift(earlier) => !shift(lab, earlier).is_some_and(|shift| shift.is_ended()),
         Stop::Analysis => !Analysis::all(&lab.root).iter().any(Analysis::ends_path),
     }
@@ -70,8 +103,12 @@ pub(crate) fn shift(lab: &Lab, index: usize) -> Option<Shift> {
 }
 
 /// The command that starts or resumes a stop.
-pub(crate) fn command(stop: Stop) -> String {
+pub(crate) fn command(lab: &Lab, stop: Stop) -> String {
     match stop {
+        Stop::Milestone(_) => match Database::of(lab).and(lab.state.database.as_ref()) {
+            Some(directory) => format!("cd {} && splitbrain", shell_word(directory)),
+            None => "splitbrain init --database ../mydb".into(),
+        },
         Stop::Lesson(folder) => format!("splitbrain watch {}", folder.name),
         Stop::Shift(_) => "splitbrain watch shift".into(),
         Stop::Analysis => format!("splitbrain init {DIRECTORY}"),
@@ -102,9 +139,19 @@ mod tests {
     #[test]
     fn the_path_crosses_tracks_and_passes_over_solved_exercises() {
         assert_eq!(next(Route::Path, &[], "echo"), lesson("shop-charge"));
-        assert_eq!(next(Route::Path, &["shop-charge"], "echo"), lesson("unique-ids"));
+        assert_eq!(next(Route::Path, &["shop-charge"], "echo"), Stop::Milestone(&milestones()[0]));
         assert_eq!(next(Route::Path, &[], "broadcast"), Stop::Shift(0));
         assert_eq!(next(Route::Path, &[], "store-snapshots"), Stop::Analysis);
+    }
+
+    #[test]
+    fn a_skipped_milestone_comes_before_a_later_one() {
+        assert_eq!(next(Route::Path, &[], "replication"), Stop::Milestone(&milestones()[0]));
+    }
+
+    #[test]
+    fn a_lab_that_has_begun_the_store_keeps_to_it() {
+        assert_eq!(next(Route::Path, &["store-log"], "lease-fencing"), lesson("shop-lock"));
     }
 
     #[test]

@@ -10,7 +10,7 @@ use crate::commands::lab::Lab;
 use crate::commands::progress::overview;
 use crate::commands::wrap::{first_words, fold};
 use crate::folder::Folder;
-use crate::learning_path::{Stop, position, stops};
+use crate::learning_path::{Path, Stop};
 use crate::tracks::tracks;
 
 pub(super) struct List {
@@ -20,15 +20,15 @@ pub(super) struct List {
 }
 
 impl List {
-    pub(super) fn new(current: &Folder) -> Self {
+    pub(super) fn new(path: Path, current: &Folder) -> Self {
         let mut entries = Vec::new();
         let mut add_section = |heading: String, stops: Vec<Stop>| {
             let mut heading = Some(heading);
             entries.extend(stops.into_iter().map(|stop| (heading.take(), stop)));
         };
-        add_section("The path".into(), stops().to_vec());
+        add_section("The path".into(), path.stops().to_vec());
         for track in tracks() {
-            let others = track.lessons.iter().copied().filter(|folder| position(folder).is_none());
+            let others = track.lessons.iter().copied().filter(|it| path.position(it).is_none());
             add_section(format!("More: {}", track.title), others.map(Stop::Lesson).collect());
         }
         let selected = entries.iter().position(|(_, stop)| stop.is(current)).unwrap_or(0);
@@ -85,7 +85,7 @@ mod tests {
     #[test]
     fn every_lesson_can_be_selected_and_is_listed_once() {
         for folder in lessons() {
-            let list = List::new(folder);
+            let list = List::new(Path::OwnDatabase, folder);
             assert!(list.selection().is_some_and(|stop| stop.is(folder)), "{}", folder.name);
             assert_eq!(list.entries.iter().filter(|(_, stop)| stop.is(folder)).count(), 1);
         }

@@ -48,7 +48,7 @@ fn for_stop(root: &Path, stop: Stop) -> Result<Option<Prebuild>> {
             let subject = shop_package::LIBRARIES;
             Ok(Some(Prebuild { subject, purpose: "your on-call shift", cargo }))
         }
-        Stop::Shift(_) | Stop::Analysis => Ok(None),
+        Stop::Milestone(_) | Stop::Shift(_) | Stop::Analysis => Ok(None),
     }
 }
 

@@ -7,16 +7,17 @@ use splitbrain_search::grade::Medal;
 use super::{NAME_WIDTH, columns, entry, star};
 use crate::commands::lab::Lab;
 use crate::commands::progress::route::{self, Route};
-use crate::learning_path::{Stop, hours, stops};
+use crate::learning_path::Stop;
 use crate::project::{STORE, Stage};
 
 /// The whole path, in which each stage of the store takes a single row.
 pub(crate) fn table(lab: &Lab) -> String {
-    let mut text = format!("  The path (about {} hours)\n", hours());
+    let path = route::path(lab);
+    let mut text = format!("  The path (about {} hours)\n", path.hours());
     let stage = |stop: &Stop| stop.lesson()?.stage();
     let number = |stop: &Stop| stage(stop).map(|stage| stage.number);
     let in_same_stage = |a: &Stop, b: &Stop| number(a).is_some() && number(a) == number(b);
-    for group in stops().chunk_by(in_same_stage) {
+    for group in path.stops().chunk_by(in_same_stage) {
         let mut lessons = group.iter().filter_map(|stop| stop.lesson());
         let is_current = lessons.any(|folder| folder.name == lab.state.current);
         let marker = if is_current { '>' } else { ' ' };
@@ -33,6 +34,11 @@ pub(crate) fn table(lab: &Lab) -> String {
 pub(crate) fn row(lab: &Lab, stop: Stop) -> String {
     let (stars, name, title) = match stop {
         Stop::Lesson(folder) => return entry(lab, folder),
+        Stop::Milestone(milestone) => {
+            let stars = if route::is_open(lab, stop) { "..." } else { "***" };
+            let name = format!("your database, {}", milestone.number);
+            return columns(stars, &name, NAME_WIDTH, milestone.minutes, &milestone.title);
+        }
         Stop::Shift(index) => return shift_row(lab, index),
         Stop::Analysis if route::is_open(lab, stop) => ("...", "analysis", "Find a real bug"),
         Stop::Analysis => ("***", "analysis", "Find a real bug"),
@@ -42,11 +48,10 @@ pub(crate) fn row(lab: &Lab, stop: Stop) -> String {
 
 /// The command that continues the path.
 pub(super) fn next_command(lab: &Lab) -> String {
-    let current = lab.current().ok().filter(|folder| Route::Path.position(folder).is_some());
-    let start = current.and_then(|folder| Route::Path.position(folder)).unwrap_or(0);
-    let (earlier, later) = stops().split_at(start);
-    match later.iter().chain(earlier).find(|stop| route::is_open(lab, **stop)) {
-        Some(stop) => format!("  Next on the path: {}\n", route::command(*stop)),
+    let start = lab.current().ok().and_then(|folder| Route::Path.position(lab, folder));
+
+    match route::open_stops(lab, start.unwrap_or(0)).first() {
+        Some(stop) => format!("  Next on the path: {}\n", route::command(lab, *stop)),
         None => "  The path is complete. To create your portfolio: splitbrain report\n".into(),
     }
 }

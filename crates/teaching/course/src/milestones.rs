@@ -15,31 +15,31 @@ pub(crate) struct Milestone {
     pub(crate) title: String,
     pub(crate) minutes: u32,
     #[serde(rename = "test")]
-    pub(super) tests: Vec<Test>,
+    pub(crate) tests: Vec<Test>,
 }
 
 #[derive(Deserialize, PartialEq, Eq, Default, Debug)]
 #[serde(default, deny_unknown_fields)]
-pub(super) struct Test {
-    pub(super) name: String,
-    pub(super) about: String,
-    pub(super) servers: usize,
+pub(crate) struct Test {
+    pub(crate) name: String,
+    pub(crate) about: String,
+    pub(crate) servers: usize,
     /// What the three visitors do, if the test has any.
-    pub(super) workload: Option<String>,
+    pub(crate) workload: Option<String>,
     /// The arguments of a further client.
-    pub(super) script: Option<String>,
+    pub(crate) script: Option<String>,
     /// The same for a client that has to run as a machine.
-    pub(super) machine: Option<String>,
+    pub(crate) machine: Option<String>,
     /// The client program's checks. The visitors are always checked for linearizability.
-    pub(super) checks: Vec<String>,
+    pub(crate) checks: Vec<String>,
     /// How long the clients run at least.
-    pub(super) seconds: Option<u32>,
-    pub(super) scenarios: String,
+    pub(crate) seconds: Option<u32>,
+    pub(crate) scenarios: String,
     /// How many assignments of servers to the letters A, B and C each scenario gets.
-    pub(super) orders: Option<usize>,
+    pub(crate) orders: Option<usize>,
     /// The number of runs with faults, if that is more than one for each scenario.
-    pub(super) runs: Option<u64>,
-    pub(super) hints: Vec<String>,
+    pub(crate) runs: Option<u64>,
+    pub(crate) hints: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -60,7 +60,7 @@ pub(crate) fn milestones() -> &'static [Milestone] {
 
 impl Milestone {
     /// Finds a milestone by its number or its name.
-    pub(super) fn named(name: &str) -> Result<&'static Self> {
+    pub(crate) fn named(name: &str) -> Result<&'static Self> {
         let is_named = |it: &&Self| it.name == name || it.number.to_string() == name;
         if let Some(milestone) = milestones().iter().find(is_named) {
             return Ok(milestone);
@@ -81,7 +81,7 @@ impl Milestone {
 }
 
 impl Test {
-    pub(super) fn named(name: &str) -> Option<(&'static Milestone, &'static Self)> {
+    pub(crate) fn named(name: &str) -> Option<(&'static Milestone, &'static Self)> {
         milestones().iter().find_map(|milestone| {
             Some((milestone, milestone.tests.iter().find(|test| test.name == name)?))
         })
