@@ -121,3 +121,27 @@ fn changes_through_tokio_fs_get_the_lines_that_asked_for_them() {
 
     fail(&here, TEARS, &["after empty", "the rename of data.tmp to data at", "survived"]);
 }
+
+#[test]
+fn a_kill_can_wait_for_the_moment_between_two_changes() {
+    let here = project("power-cut-moment", "./store in-place");
+
+    // The file is only empty between two calls, with no time between them.
+    check(&here, "sim system.toml --inject at=0.3 for=0.3 crash db", 0, &[]);
+    check(&here, "sim system.toml --inject at=0.3 for=0.3 on=ack crash db", 0, &[]);
+    fail(&here, "--inject at=0.3 for=0.3 on=replace crash db", &["the last record is complete"]);
+    check(&here, "replay", 1, &["the last record is complete"]);
+}
+
+#[test]
+fn each_scenario_of_a_file_has_to_run() {
+    let here = project("power-cut-scenarios", "./store unsynced-log");
+    let scenarios = "# Harmless.\r\nat=0.3 for=0.1 crash db\r\n\r\nat=0.3 for=0.1 power-cut db\r\n";
+    write(&here, "faults.txt", scenarios);
+
+    check(&here, "sim system.toml --inject-from faults.txt --runs 2", 2, &["1 of 2 scenarios"]);
+    fail(&here, "--inject-from faults.txt", &["loses power"]);
+
+    write(&here, "faults.txt", "\nat=1 for=1 on=ack pause db\n");
+    check(&here, "sim system.toml --inject-from faults.txt", 3, &["line 2", "only crash and"]);
+}

@@ -302,7 +302,11 @@ fn variants(system: &System, exact: &RunResult, wide: &Recipe) -> Vec<(&'static 
     let mut all = Vec::from_iter(unobserved(saved).map(|it| (AS_SAVED, it)));
     all.extend((!saved.request_limits.is_empty()).then(|| ("with all requests", wide.clone())));
     all.extend(other_members(system, wide, exact));
-    all.extend((longer != *wide).then_some(("with longer faults", longer)));
+
+    // In a scenario for a cluster, longer faults could overlap and leave it without a majority.
+    let is_scenario = wide.awaits_cluster && !wide.is_long() && wide.faults.len() > 1;
+    all.extend((longer != *wide && !is_scenario).then_some(("with longer faults", longer)));
+
     // A deploy or a long run already has many chances to fail, and costs as much as several runs.
     let count = if wide.deploy().is_some() || wide.is_long() { 1 } else { OTHER_SEEDS };
     all.extend((1..=count).map(|offset| {

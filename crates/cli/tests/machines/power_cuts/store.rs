@@ -80,6 +80,7 @@ impl Store {
             "unsynced-log" => self.append(&format!("{key}={value}")),
             "secret-log" => self.append(&format!("{key}={value} password=hunter22 \x1b[2J")),
             "long-log" => self.append(&format!("{:LONG_RECORD$}", format!("{key}={value}"))),
+            "in-place" => fs::write(self.directory.join("data"), self.text()),
             _ => self.replace(),
         }
     }
@@ -91,12 +92,14 @@ impl Store {
         log.flush() // appends
     }
 
+    fn text(&self) -> String {
+        self.values.iter().map(|(key, value)| format!("{key}={value}\n")).collect()
+    }
+
     fn replace(&self) -> Result<()> {
-        let text =
-            String::from_iter(self.values.iter().map(|(key, value)| format!("{key}={value}\n")));
         let draft = self.directory.join("data.tmp");
 
-        fs::write(&draft, text)?; // drafts
+        fs::write(&draft, self.text())?; // drafts
         if self.bug != "unsynced-draft" {
             File::open(&draft)?.sync_all()?;
         }

@@ -56,8 +56,7 @@ impl<'a> PowerCuts<'a> {
 
         let mut losses = Vec::new();
         for cut in record.power_cuts.iter().filter(|cut| cut.at <= end) {
-            let files = cut.damage.files.iter();
-            let files = files.map(|file| Subject::File(file, Preview::new(&file.excerpt, &values)));
+            let files = cut.damage.files.iter().map(|file| Subject::of(file, &values));
             let changes = cut.damage.undone.iter().map(Subject::Change);
             losses.extend(files.chain(changes).map(|subject| Loss { cut, subject }));
         }
@@ -154,6 +153,21 @@ impl<'a> PowerCuts<'a> {
     }
 }
 
+impl<'a> Subject<'a> {
+    /// If a file has lost its name, and its synced bytes with it, its last writes hardly matter.
+    fn of(file: &'a DamagedFile, values: &[String]) -> Self {
+        let preview = Preview::new(&file.excerpt, values);
+        let has_synced_bytes = unsynced_bytes(file) < file.before.size;
+
+        match &file.related {
+            Some(change) if change.is_undone && has_synced_bytes && !preview.has_value => {
+                Self::Change(change)
+            }
+            _ => Self::File(file, preview),
+        }
+    }
+}
+
 impl<'a> Loss<'a> {
     /// What was lost, and why.
     fn claim(&self) -> String {
@@ -212,8 +226,7 @@ fn file_rows(
     columns: usize,
 ) -> Vec<(&'static str, String)> {
     let [before, after] = bars::draw(file);
-    let unsynced = merged(file.lost_ranges().into_iter().chain(file.kept.iter().cloned()));
-    let unsynced = total(&unsynced).min(file.before.size);
+    let unsynced = unsynced_bytes(file);
     let synced = plural(file.before.size - unsynced, "byte");
 
     let legend =
@@ -244,6 +257,11 @@ fn file_rows(
     }
 
     rows.into_iter().map(|(label, text)| (label, shown(&text, columns))).collect()
+}
+
+fn unsynced_bytes(file: &DamagedFile) -> u64 {
+    let ranges = merged(file.lost_ranges().into_iter().chain(file.kept.iter().cloned()));
+    total(&ranges).min(file.before.size)
 }
 
 /// What is left of a file, in a few words.
