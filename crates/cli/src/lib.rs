@@ -217,15 +217,7 @@ fn run(cli: Cli) -> Result<u8> {
         Some(Command::Explore { node, words }) => nodes::explore(node.as_deref(), &words.0),
         Some(Command::Compare { names, words }) => compare::compare(&names, &words.0),
         Some(Command::Init { database: Some(directory), .. }) => course::init_database(&directory),
-        Some(Command::Init { folder, client, .. }) if is_system_file(&folder.to_string_lossy()) => {
-            whole!(stack::init(&folder, client), (folder, client))
-        }
-        Some(Command::Init { folder, client, .. }) => {
-            let why = "name the file too, as in 'splitbrain init system.toml --record'";
-            anyhow::ensure!(client == options::init::NewClient::default(), why);
-            project_hint::reject_misspelled_system_file(&folder)?;
-            course::init(&folder)
-        }
+        Some(Command::Init { folder, client, .. }) => init(&folder, client),
         Some(Command::Watch { exercise, seed: None }) => course::watch(exercise.as_deref(), beside),
         Some(Command::Watch { .. }) => bail!(database::MISPLACED_SEED),
         Some(Command::Hint { exercise }) => course::hint(exercise.as_deref()),
@@ -262,6 +254,18 @@ fn run(cli: Cli) -> Result<u8> {
         Some(Command::Stage(options)) => stage::stage(&options),
         Some(Command::Node { name, disk }) => nodes::speak(&name, disk.as_deref()),
     }
+}
+
+/// `splitbrain init`, for a `system.toml` or a directory.
+fn init(path: &Path, client: options::init::NewClient) -> Result<u8> {
+    if is_system_file(&path.to_string_lossy()) {
+        return whole!(stack::init(path, client), (path, client));
+    }
+
+    let why = "name the file too, as in 'splitbrain init system.toml --record'";
+    anyhow::ensure!(client == options::init::NewClient::default(), why);
+    project_hint::reject_misspelled_system_file(path)?;
+    course::init(path)
 }
 
 /// `splitbrain sim` and `splitbrain campaign`, for a built-in node or for the path of a program.

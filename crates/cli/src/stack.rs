@@ -231,13 +231,12 @@ fn options(asked: &Stack) -> Result<Options> {
             shrink,
         } => {
             let scenarios = scenarios(common, false)?;
-            let searches = scenarios.is_empty();
-            let fixed_seeds = 0..1 + INJECT_RUNS.max(scenarios.len() as u64);
+            let (searches, runs_needed) = (scenarios.is_empty(), scenarios.len() as u64);
             let races = if *only_races { Races::Only } else { Races::Auto };
             let seed = only_races.then_some(0).or(*seed);
             let seeds =
                 runs.as_ref().or(seeds.as_ref()).cloned().or(seed.map(|seed| seed..seed + 1));
-            let seeds = seeds.or((time.is_none() && !searches).then_some(fixed_seeds));
+            let seeds = seeds.or((time.is_none() && !searches).then(|| fixed_seeds(runs_needed)));
             let usual = usual(common, scenarios, sim_budget(seeds, *time), false)?;
             // Seed 0 is the fault-free run, so it cannot be expected to inject anything.
             let is_calm = *calm || seed == Some(0) && usual.kinds.is_none();
@@ -274,6 +273,11 @@ fn options(asked: &Stack) -> Result<Options> {
             }
         }
     })
+}
+
+/// The fault-free run, and enough others for every scenario.
+fn fixed_seeds(scenarios: u64) -> Range<u64> {
+    0..1 + INJECT_RUNS.max(scenarios)
 }
 
 fn sim_budget(seeds: Option<Range<u64>>, time: Option<Duration>) -> Budget {

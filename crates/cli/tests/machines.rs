@@ -24,6 +24,8 @@ mod code_report;
 mod compose;
 #[path = "machines/containers.rs"]
 mod containers;
+#[path = "machines/database.rs"]
+mod database;
 #[path = "machines/databases.rs"]
 mod databases;
 #[path = "machines/deploy.rs"]

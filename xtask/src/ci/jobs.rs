@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 34] = [
+const QUEUED: [(&str, Steps, &str); 35] = [
     (
         "stack",
         steps::stack,
@@ -89,6 +89,12 @@ const QUEUED: [(&str, Steps, &str); 34] = [
         "course/shift/ crates/teaching/course/src/commands/shift crates/services/stack-run/src/run/phases/live \
          crates/services/stack/src/commands/scenario crates/teaching/course/src/commands/portfolio/shifts \
          crates/cli/tests/machines/live crates/cli/tests/machines/shifts",
+    ),
+    (
+        "database",
+        steps::database,
+        "course/database/ crates/teaching/course/src/commands/database crates/teaching/database-client/ \
+         crates/cli/tests/machines/database",
     ),
     (
         "analysis",
@@ -217,6 +223,8 @@ const BUG_FINDER_PATHS: &str = "crates/services/machine/ crates/services/stack";
 const SHOP_PATHS: &str = "demos/shop/ guide/listings/ crates/cli/tests/machines/shops";
 const LISTING_PATHS: &str = "guide/listings/ guide/recordings/ demos/shop/ \
                              guide/src/idempotent-endpoint.md guide/src/queues.md";
+const MILESTONE_PATHS: &str = "course/database/ crates/teaching/database-client/ \
+                               crates/services/machine/src/supervisor/fs/disk";
 const PROTOCOL_PATHS: &str = "demos/protocols/ crates/services/stack-model/src/protocol \
                               crates/services/stack-model/src/config/presets xtask/src/protocols";
 const LAYOUT_PATHS: &str =
@@ -255,6 +263,9 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
         matching(tree, "docs/*.md").filter(has_examples).collect(),
         "docs/*.md",
     )?;
+    let briefs = matching(tree, "course/database/briefs/*.md");
+    let milestones = briefs.filter_map(|brief| Some(brief.split_once('-')?.1));
+    add("milestone", steps::milestone, milestones.collect(), MILESTONE_PATHS)?;
     add("protocols", steps::protocol, protocols::names(), PROTOCOL_PATHS)?;
     add("listings", steps::listings, vec!["javascript", "rust"], LISTING_PATHS)?;
     add("layouts", layouts::steps, layouts::NAMES.into(), LAYOUT_PATHS)?;

@@ -34,6 +34,8 @@ const SHIFT_CAUSE: &str = "test(/^shifts::(each_cause|rust::each_cause.*javascri
 const RUST_SHIFT_CAUSE: &str = "test(/^shifts::rust::each_cause.*honest_fix/)";
 const ANALYSIS: &str = "test(/^analysis::/)";
 const ANALYSIS_STARTERS: &str = "test(/^analysis::starters::/)";
+const DATABASE: &str = "test(/^database::/)";
+const MILESTONE: &str = "test(/^database::each_milestone/)";
 const HTTP_PROXY: &str = "test(/^lab_proxy::/)";
 const RUNTIMES: &str = "test(/^servers::(go|java|etcd)_is_sound|^stack::presets_have|\
                         ^deploy::a_rename|^node_lines::drivers/)";
@@ -105,6 +107,7 @@ pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         SHOP,
         SHIFTS,
         ANALYSIS,
+        DATABASE,
         RUNTIMES,
         STACK,
         DEMO_TYPES,
@@ -195,6 +198,14 @@ pub(super) fn shift<'a>(tree: &'a Tree, cause: &str) -> Vec<Step<'a>> {
 
 pub(super) fn rust_shift<'a>(tree: &'a Tree, cause: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", RUST_SHIFT_CAUSE, &[(ONLY, cause)])
+}
+
+pub(super) fn database<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", &format!("{DATABASE} and not {MILESTONE}"), &[])
+}
+
+pub(super) fn milestone<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", MILESTONE, &[(ONLY, name)])
 }
 
 pub(super) fn analysis<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

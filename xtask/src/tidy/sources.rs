@@ -30,7 +30,7 @@ const AUTHORITY: [&str; 14] = [
 ];
 
 /// The crates that do I/O, and the tools.
-const IO_CRATES: [&str; 33] = [
+const IO_CRATES: [&str; 34] = [
     "crates/services/images/",
     "crates/services/machine/",
     "crates/services/stack/",
@@ -47,6 +47,7 @@ const IO_CRATES: [&str; 33] = [
     "crates/build/builder/",
     "crates/teaching/course/src/commands",
     "course/analysis/",
+    "course/database/",
     "crates/simulator/run-files/",
     "crates/teaching/gateway/",
     "crates/base/term/",

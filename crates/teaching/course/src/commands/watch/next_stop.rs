@@ -48,7 +48,7 @@ pub(super) fn start_shift(splitbrain: &Path) -> Result<u8> {
         .with_context(|| format!("failed to start {}", splitbrain.display()))
 }
 
-/// Replaces this process with `splitbrain` in the database's repository, or says how to create that.
+/// Replaces this process with `splitbrain` in the database's repository, or says how to create it.
 pub(super) fn start_milestone(lab: &Lab, splitbrain: &Path) -> Result<u8> {
     let Some(database) = Database::of(lab) else {
         say(NEW_DATABASE)?;
