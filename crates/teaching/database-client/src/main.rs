@@ -1,7 +1,8 @@
 //! The clients that test a learner's own database, and the checks that judge what they saw.
 //!
-//! These run on simulated machines beside the learner's servers, as `course/database/milestones.toml`
-//! says. They only use the standard library, so that one quick call of `rustc` builds them.
+//! These run on simulated machines beside the learner's servers, as described in
+//! `course/database/milestones.toml`. They only use the standard library, so that one quick call of
+//! `rustc` builds them.
 //!
 //! Read `resp` first, then `visitor`, which is the client of most tests.
 
@@ -13,9 +14,11 @@
 
 mod availability;
 mod history;
+mod memory;
 mod meter;
 mod protocol;
 mod random;
+mod resident;
 mod resp;
 mod rude;
 mod session;
@@ -47,12 +50,17 @@ fn main() -> ExitCode {
 
 fn run(arguments: &[&str]) -> Result {
     match arguments {
+        ["visit", "resident", index, _, servers @ ..] => {
+            resident::run(index.parse()?, &addresses(servers)?);
+            Ok(())
+        }
         ["visit", workload, index, seed, servers @ ..] => {
             let workload = Workload::named(workload).ok_or(USAGE)?;
             Visitor::new(workload, index.parse()?, seed.parse()?, &addresses(servers)?).run();
             Ok(())
         }
         ["protocol", server] => protocol::test(server.parse()?).map(|()| history::finish()),
+        ["count", server] => protocol::count(server.parse()?),
         ["never-read", server] => rude::never_read(server.parse()?).map(|()| history::finish()),
         ["flood", servers @ ..] => rude::flood(&addresses(servers)?),
         ["meter", name, data, command @ ..] => meter::run(name, data.as_ref(), command),

@@ -1,7 +1,7 @@
 //! Runs a server, and measures its memory and its data directory.
 //!
-//! Each meter leaves a file, which is empty unless its server has exceeded a limit. A check sees the
-//! files that the services have written, and the simulator discards them after the run.
+//! Each meter leaves a file, which is empty unless its server has exceeded a limit. A check sees
+//! the files that the services have written, and the simulator discards them after the run.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -10,7 +10,7 @@ use std::process::{self, Command};
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::Result;
+use crate::{Result, memory};
 
 const RESULTS: &str = ".splitbrain/meters";
 const MB: u64 = 1_000_000;
@@ -64,8 +64,12 @@ fn excess(process: u32, data: &Path) -> Option<String> {
         return Some(format!("used {limit}; its largest file, {name}, had {} MB", size / MB));
     }
 
-    (memory(process)? > MEMORY_MAX)
-        .then(|| format!("used more than {} MB of memory", MEMORY_MAX / MB))
+    match memory::exceeds(process, MEMORY_MAX) {
+        Ok(true) => Some(format!("used more than {} MB of memory", MEMORY_MAX / MB)),
+        Ok(false) => None,
+        // A limit that nobody measures must not pass.
+        Err(error) => Some(format!("could not have its memory measured: {error}")),
+    }
 }
 
 /// Adds the size and name of each file. The server may remove some of them meanwhile.
@@ -79,12 +83,4 @@ fn list_files(directory: &Path, files: &mut Vec<(u64, String)>) {
             files.push((metadata.blocks() * 512, entry.file_name().to_string_lossy().into_owned()));
         }
     }
-}
-
-/// The resident bytes that belong to no file.
-fn memory(process: u32) -> Option<u64> {
-    let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:"))?;
-
-    Some(line.trim().strip_suffix(" kB")?.parse::<u64>().ok()? * 1_024)
 }

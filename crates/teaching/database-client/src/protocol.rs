@@ -1,11 +1,12 @@
 //! The scripted conversations of the first milestone, from the simplest to the hardest.
 
+use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::resp::{Connection, Response, encode, is_timeout};
+use crate::resp::{Connection, Response, encode, is_timeout, wait_until_ready};
 use crate::{Result, values};
 
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -33,9 +34,43 @@ struct Client {
 }
 
 pub(crate) fn test(server: SocketAddr) -> Result {
+    wait_until_ready(server);
+
     for (topic, conversation) in CONVERSATIONS {
         let result = Client::open(server).and_then(|mut client| conversation(&mut client));
         result.map_err(|problem| format!("testing {topic}: {problem}"))?;
+    }
+
+    Ok(())
+}
+
+/// Sends many `INCR` commands on several connections at once.
+///
+/// The simulator only switches between tasks where they wait, and tokio only makes a busy task wait
+/// after 128 steps. So the server needs this much work, and must be frozen while it arrives.
+pub(crate) fn count(server: SocketAddr) -> Result {
+    const CONNECTIONS: usize = 3;
+    const COMMANDS: usize = 130;
+    const UNTIL_FROZEN: Duration = Duration::from_millis(250);
+
+    sleep(UNTIL_FROZEN);
+    let clients = (0..CONNECTIONS).map(|_| Client::open(server));
+    let mut clients = clients.collect::<Result<Vec<_>>>()?;
+    for client in &mut clients {
+        client.connection.send(&encode(&words("INCR likes")).repeat(COMMANDS))?;
+    }
+
+    let mut seen = BTreeSet::new();
+    for client in &mut clients {
+        for _ in 0..COMMANDS {
+            // A server may reject commands, or disconnect a client that sends too many.
+            let Ok(response) = client.connection.receive() else { break };
+            let Response::Integer(number) = response else { continue };
+
+            if !seen.insert(number) {
+                return Err(format!("two INCR commands for one key both got :{number}").into());
+            }
+        }
     }
 
     Ok(())
@@ -90,7 +125,10 @@ fn invalid_commands(client: &mut Client) -> Result {
 
 fn pieces(client: &mut Client) -> Result {
     for piece in encode(&[b"SET", b"slow", b"typist"]).chunks(3) {
-        client.connection.send(piece)?;
+        // If the server has given up, its response says more than this error would.
+        if client.connection.send(piece).is_err() {
+            break;
+        }
         sleep(GAP);
     }
 

@@ -2,7 +2,8 @@
 
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::time::Duration;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
 
 /// No correct response is longer.
 const RESPONSE_MAX: u64 = 1_000_000;
@@ -68,6 +69,22 @@ pub(crate) fn encode(words: &[&[u8]]) -> Vec<u8> {
 
 pub(crate) fn is_timeout(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::WouldBlock)
+}
+
+/// Waits while a server responds with `TRYAGAIN`. Even a lone server may first hold an election.
+pub(crate) fn wait_until_ready(server: SocketAddr) {
+    const WAIT_MAX: Duration = Duration::from_secs(5);
+    const INTERVAL: Duration = Duration::from_millis(100);
+
+    // The caller's own commands give a better report of any other problem.
+    let Ok(mut connection) = Connection::open(server, WAIT_MAX) else { return };
+    let start = Instant::now();
+
+    while connection.call(&[b"GET", b"ready"]).is_ok_and(|response| response.is_try_again())
+        && start.elapsed() < WAIT_MAX
+    {
+        sleep(INTERVAL);
+    }
 }
 
 fn decode(input: &mut impl BufRead) -> io::Result<Response> {

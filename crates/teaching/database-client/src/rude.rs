@@ -4,19 +4,22 @@ use std::net::SocketAddr;
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::resp::{Connection, Response, encode, is_timeout};
+use crate::resp::{Connection, Response, encode, is_timeout, wait_until_ready};
 use crate::{Result, values};
 
 const TIMEOUT: Duration = Duration::from_millis(700);
 const KEY: &[u8] = b"large";
 const VALUE_LENGTH: usize = 50_000;
-/// This many values are twice as large as the memory limit.
-const COMMANDS: usize = 1_000;
+/// This many values are twice as large as the memory limit, since some fit in the socket's buffers.
+const READS: usize = 1_000;
+/// This many are just above that limit. More would make a failing run slower.
+const WRITES: usize = 560;
 /// A working leader responds sooner than this.
 const PATIENCE: Duration = Duration::from_millis(150);
 
 /// Asks for a large value many times, and never reads it.
 pub(crate) fn never_read(server: SocketAddr) -> Result {
+    wait_until_ready(server);
     announce_huge_value(server)?;
 
     let mut connection = Connection::open(server, TIMEOUT)?;
@@ -25,7 +28,7 @@ pub(crate) fn never_read(server: SocketAddr) -> Result {
     }
 
     // The server may stop reading, or close the connection.
-    _ = connection.send(&encode(&[b"GET", KEY]).repeat(COMMANDS));
+    _ = connection.send(&encode(&[b"GET", KEY]).repeat(READS));
     sleep(2 * TIMEOUT);
     Ok(())
 }
@@ -41,7 +44,7 @@ pub(crate) fn flood(servers: &[SocketAddr]) -> Result {
         let Ok(mut connection) = Connection::open(server, PATIENCE) else { continue };
 
         if works_and_then_stalls(&mut connection) {
-            _ = (0..COMMANDS).try_for_each(|_| connection.send(&command));
+            _ = (0..WRITES).try_for_each(|_| connection.send(&command));
             sleep(PATIENCE);
         }
     }

@@ -7,12 +7,12 @@ use crate::history::{Operation, Outcome};
 use crate::resp::{Connection, Response, is_timeout};
 use crate::values;
 
-const TIMEOUT: Duration = Duration::from_millis(700);
 const NULL: &str = "null";
 
 pub(crate) struct Session {
     index: usize,
     address: SocketAddr,
+    timeout: Duration,
     connection: Option<Connection>,
 }
 
@@ -26,8 +26,8 @@ pub(crate) enum Failure {
 }
 
 impl Session {
-    pub(crate) const fn new(index: usize, address: SocketAddr) -> Self {
-        Self { index, address, connection: None }
+    pub(crate) const fn new(index: usize, address: SocketAddr, timeout: Duration) -> Self {
+        Self { index, address, timeout, connection: None }
     }
 
     pub(crate) fn get(&mut self, key: &str) -> Result<(), Failure> {
@@ -99,6 +99,6 @@ impl Session {
     }
 
     fn connect(&self) -> std::io::Result<Connection> {
-        Connection::open(self.address, TIMEOUT)
+        Connection::open(self.address, self.timeout)
     }
 }

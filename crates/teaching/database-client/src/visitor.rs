@@ -13,14 +13,15 @@ use std::time::Duration;
 use crate::random::Random;
 use crate::session::{Failure, Session};
 
-const NAMES: [&str; 4] = ["ann", "bob", "cat", "dan"];
+const TIMEOUT: Duration = Duration::from_millis(700);
+pub(crate) const NAMES: [&str; 4] = ["ann", "bob", "cat", "dan"];
 const COUNTER: &str = "count";
 const FEW_KEYS: &[&str] = &["x", "y"];
 const MANY_KEYS: &[&str] = &["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
 /// How many of its own latest keys a visitor rereads, besides the first.
 const OWN_KEYS: usize = 4;
 /// The simulator also holds each request until the next multiple of 50 ms, so that they overlap.
-const PAUSE: Duration = Duration::from_millis(20);
+pub(crate) const PAUSE: Duration = Duration::from_millis(20);
 
 /// The number of large values that each of three visitors writes, which makes 32 MB.
 pub(crate) const LOAD_WRITES: usize = 107;
@@ -68,7 +69,7 @@ impl Visitor {
     pub(crate) fn new(workload: Workload, index: usize, seed: u64, all: &[SocketAddr]) -> Self {
         // The first round at a server is like one after a failure.
         let server = |(index, address): (usize, &SocketAddr)| Server {
-            session: Session::new(index, *address),
+            session: Session::new(index, *address, TIMEOUT),
             failure: Some(Failure::Rejected),
         };
 
@@ -143,10 +144,17 @@ impl Visitor {
     fn resume(&mut self, server: usize, failure: Failure) -> Result<(), Failure> {
         let write_chance = if failure == Failure::Silent { 1 } else { 3 };
 
+        // A lone server may serve a record that it has recovered, but that only a write will sync.
+        if self.servers.len() == 1 {
+            let key = self.shared_key();
+            self.servers[server].session.get(key)?;
+        }
+
         // A write to a new key hides no lost write.
         if self.random.below(4) < write_chance {
-            let (key, length) = (self.new_name(), self.value_length());
-            self.servers[server].session.set(&key, &key, length)?;
+            let (name, length) = (self.new_name(), self.value_length());
+            let key = name.replace('-', ":key");
+            self.servers[server].session.set(&key, &name, length)?;
             self.own_keys.push(key);
         }
 
