@@ -62,7 +62,7 @@ impl Draft<'_> {
             Reproduction::Confirmed(_) => {
                 "The script's output below shows the same failure as the timeline."
             }
-            Reproduction::Unconfirmed(_) | Reproduction::Unsupported(_) => {
+            Reproduction::Unconfirmed(_) | Reproduction::NotRun | Reproduction::Unsupported(_) => {
                 "You have reproduced it without splitbrain, or the report says that you couldn't. **So far, it has only failed in simulation.**"
             }
         };
@@ -97,11 +97,15 @@ impl Draft<'_> {
         let replay = format!(
             "`{BUG_REPORT}` has the full log and the manual steps. With splitbrain, `splitbrain replay {BUG_REPORT}` repeats the simulated run.\n"
         );
-        let (result, output) = match self.reproduction {
-            Reproduction::Confirmed(output) => ("It reproduced the failure on my computer", output),
-            Reproduction::Unconfirmed(output) => {
-                ("It did **not** reproduce the failure on my computer", output)
+        let result = match self.reproduction {
+            Reproduction::Confirmed(output) => {
+                format!("It reproduced the failure on my computer:\n\n{}", block("text", output))
             }
+            Reproduction::Unconfirmed(output) => format!(
+                "It did **not** reproduce the failure on my computer:\n\n{}",
+                block("text", output)
+            ),
+            Reproduction::NotRun => "TODO: Run the script, and paste its output here.\n".into(),
             Reproduction::Unsupported(_) => {
                 return format!("I have only seen this failure in simulation. {replay}");
             }
@@ -120,9 +124,8 @@ impl Draft<'_> {
 
         format!(
             "This script doesn't need splitbrain. It starts its own servers on 127.0.0.1, and repeats any \
-             faults with signals and a small proxy:\n\n{}\n{result}:\n\n{}\n{replay}",
-            block("sh", &commands),
-            block("text", output)
+             faults with signals and a small proxy:\n\n{}\n{result}\n{replay}",
+            block("sh", &commands)
         )
     }
 
@@ -221,7 +224,7 @@ mod tests {
         let unsupported = draft("", &Reproduction::Unsupported("it needs a stub".into()));
         assert!(!unsupported.contains(SCRIPT), "{unsupported}");
 
-        for text in [unconfirmed, unsupported] {
+        for text in [unconfirmed, unsupported, draft("", &Reproduction::NotRun)] {
             assert!(text.contains("only failed in simulation") && !text.contains("It reproduced"));
         }
     }

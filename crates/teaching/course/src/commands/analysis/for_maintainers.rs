@@ -33,6 +33,9 @@ pub(super) fn write(experiments: &Experiments<'_>, finding: &Finding) -> Result<
             "? {FOR_MAINTAINERS}/{SCRIPT} did not reproduce it without splitbrain:\n{}\n",
             textwrap::indent(output, "    ")
         ),
+        Reproduction::NotRun => format!(
+            "? These faults take minutes on real servers. To try them without splitbrain, run:\n    python3 {FOR_MAINTAINERS}/{SCRIPT}\n"
+        ),
         Reproduction::Unsupported(reason) => {
             format!("? There is no script to reproduce it without splitbrain, because {reason}.\n")
         }
@@ -66,7 +69,11 @@ fn reproduce(
             return Ok(Reproduction::Unsupported(reason.to_string()));
         }
     };
+
     reproduction::write(directory, &script)?;
+    if !reproduction::is_quick(failure.recipe) {
+        return Ok(Reproduction::NotRun);
+    }
 
     // Outside the simulator, the programs could change the learner's files.
     print("  Reproducing it on real servers (up to 5 minutes)...\n")?;

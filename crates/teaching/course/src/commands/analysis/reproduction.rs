@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use serde_json::Value;
 use splitbrain_builder::process::{self, Lines, Patience};
 
 use super::sources::FOR_MAINTAINERS;
@@ -25,6 +26,8 @@ pub(super) const SCRIPT: &str = "reproduce.py";
 
 const HARNESS: &str = "course/analysis/reproduction/";
 const TIME_LIMIT: Duration = Duration::from_secs(300);
+/// The longest total duration of faults that leaves time for several attempts.
+const FAULTS_MAX_MS: u64 = 45_000;
 /// The script's exit codes.
 const REPRODUCED: i32 = 10;
 const NOT_REPRODUCED: i32 = 0;
@@ -35,6 +38,8 @@ pub(super) enum Reproduction {
     Confirmed(String),
     /// The script did not show the failure, or could not finish, and printed this.
     Unconfirmed(String),
+    /// The script's faults last too long for `check` to wait for them.
+    NotRun,
     /// There is no script, for this reason.
     Unsupported(String),
 }
@@ -49,6 +54,12 @@ pub(super) fn write(directory: &Path, script: &str) -> Result<()> {
         }
     }
     paths::write(&directory.join(SCRIPT), script)
+}
+
+/// Whether the script for this recipe can finish within the time limit.
+pub(super) fn is_quick(recipe: &Value) -> bool {
+    let faults = recipe["faults"].as_array().into_iter().flatten();
+    faults.filter_map(|fault| fault["lasts_ms"].as_u64()).sum::<u64>() <= FAULTS_MAX_MS
 }
 
 /// Runs the script in `directory`, where the analysis's packages must be installed.
