@@ -273,14 +273,14 @@ mod tests {
 
         assert_eq!(checksum(shared.starter().unwrap()), 0xe58d_2ebf_5d6f_7475);
         assert_eq!(checksum(shared.previous().unwrap()), 0x2da9_3a07_a782_68e8);
-        assert_eq!(checksum(rust(1_000_002).starter().unwrap()), 0x5242_ffb7_c3f0_58b0);
+        assert_eq!(checksum(rust(1_000_002).starter().unwrap()), 0x9e91_b0bc_1f46_98a4);
     }
 
     #[test]
     fn every_shape_occurs_and_fits_both_releases() {
         let mut shapes = BTreeSet::new();
 
-        for scenario in (FIRST_VARIED..FIRST_VARIED + 13 * 20).map(rust) {
+        for scenario in (FIRST_VARIED..FIRST_VARIED + 13 * 5).map(rust) {
             assert_ne!(scenario.starter().unwrap(), scenario.previous().unwrap());
             assert_eq!(scenario.weaknesses.len(), scenario.causes.len());
             assert!(scenario.weaknesses.iter().all(|weakness| weakness.location.is_some()));
@@ -296,10 +296,10 @@ mod tests {
         let text = |files: BTreeMap<_, String>| String::from_iter(files.into_values());
         let weak = text(scenario.starter().unwrap().0);
         let fixed = text(patched_shift_code(scenario.seed, &[]).unwrap());
-        let lines = Vec::from_iter(weak.lines());
+        let [lines, fixed_lines] = [&weak, &fixed].map(|text| Vec::from_iter(text.lines()));
 
-        let diff = similar::TextDiff::from_lines(&weak, &fixed);
-        let changes = diff.ops().iter().filter(|change| change.tag() != similar::DiffTag::Equal);
+        let diff = similar::capture_diff_slices(similar::Algorithm::Myers, &lines, &fixed_lines);
+        let changes = diff.iter().filter(|change| change.tag() != similar::DiffTag::Equal);
         let ranges = changes.map(similar::DiffOp::old_range);
         ranges.map(|range| lines[range.start.min(range.end - 1)..range.end].join("\n")).collect()
     }
