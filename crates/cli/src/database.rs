@@ -23,6 +23,7 @@ pub(crate) fn run(command: Option<&Command>) -> Option<Result<u8>> {
         {
             database.check(&check.files, check.all, check.json)
         }
+        Some(Command::Note(options)) => database.note(options),
         Some(Command::Hint { .. }) => database.hint(),
         Some(Command::List { filter: None } | Command::Progress) => database.list(),
         Some(_) => return None,

@@ -30,6 +30,7 @@ fn a_shift_opens_the_portfolio_and_shows_the_work() {
     assert_in_order(
         &readme,
         &[
+            "# On call: ",
             "from 90 to 12",
             "](portfolio/shift-1000002.svg)",
             "A dropped future.",
@@ -51,6 +52,7 @@ fn a_shift_opens_the_portfolio_and_shows_the_work() {
     for absent in ["`status`", "`wait", "hgetall", "Written in Rust", "shift-347.svg"] {
         assert!(!readme.contains(absent), "{absent}:\n{readme}");
     }
+    assert_eq!(readme.matches("![Customers harmed").count(), 1, "{readme}");
     let chart = clone.read("portfolio/shift-1000002.svg");
     assert!(chart.contains(">90<") && chart.contains(">12<") && chart.contains("–20<"), "{chart}");
     let page = clone.read("report.html");
@@ -77,8 +79,8 @@ fn linked_evidence_is_published_and_dead_links_become_text() {
         ("evidence/link.txt", "symlinks are not followed"),
         ("evidence/typo.txt", "no such file"),
         ("../../.env", "Git ignores it"),
-        ("../../../outside.txt", "not a path inside the lab"),
-        ("evidence/%2e%2e/%2e%2e/%2e%2e/.env", "not a path inside the lab"),
+        ("../../../outside.txt", "not a path inside the repository"),
+        ("evidence/%2e%2e/%2e%2e/%2e%2e/.env", "not a path inside the repository"),
         ("#nowhere", "no such heading"),
     ];
     let links = dead.map(|(address, _)| format!("[dead]({address})")).join(" ");

@@ -13,6 +13,7 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "its output is its result")]
 
 mod availability;
+mod benchmark;
 mod history;
 mod memory;
 mod meter;
@@ -68,6 +69,14 @@ fn run(arguments: &[&str]) -> Result {
         ["check-available", servers] => availability::check(&history::read()?, servers.parse()?),
         ["check-finished", _] => history::check_finished(),
         ["check-throughput", _] => availability::check_throughput(&history::read()?),
+        ["benchmark", protocol, servers @ ..] => benchmark::measure(protocol, addresses(servers)?),
+        ["benchmark-wait", protocol, servers @ ..] => {
+            benchmark::wait_for_write(protocol, &addresses(servers)?)
+        }
+        ["benchmark-method"] => {
+            benchmark::print_method();
+            Ok(())
+        }
         _ => Err(USAGE.into()),
     }
 }

@@ -5,12 +5,14 @@
 //!
 //! Read `crate::milestones`, `system_file` and `check` first.
 
+mod benchmark;
 mod build;
 mod check;
 mod failure;
 mod init;
 mod interview;
 mod journal;
+mod notes;
 mod progress;
 mod screens;
 mod simulation;
@@ -27,8 +29,12 @@ use super::lab::Lab;
 use super::lab::trust::{Code, Consent};
 use super::say;
 pub(crate) use crate::milestones::{Milestone, milestones};
+pub(crate) use benchmark::{Benchmark, FILE as BENCHMARK_FILE, Row};
+pub(crate) use check::Checker;
 pub use init::init_database;
+pub(crate) use journal::{Bug, DIFF, REPORT};
 pub(crate) use progress::{Progress, Standing};
+pub(crate) use sources::Sources;
 
 /// A repository in which `splitbrain init --database` has run.
 #[derive(Clone, Debug)]
@@ -94,6 +100,6 @@ impl Database {
 
     /// Whether `check` has just built the programs that this file needs.
     pub fn is_milestone_test(system: &Path) -> bool {
-        system.parent().is_some_and(|directory| directory.ends_with(system_file::TESTS))
+        system.to_string_lossy().starts_with(system_file::TEST_PREFIX)
     }
 }

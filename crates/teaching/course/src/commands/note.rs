@@ -31,30 +31,44 @@ pub struct Note {
     fix: Option<u32>,
 }
 
-/// An entry of the journal.
-struct Fix {
-    directory: PathBuf,
-    repair: Repair,
-    folder: &'static Folder,
+/// An entry of the journal of a lab or a database.
+pub(super) struct Fix {
+    pub(super) number: u32,
+    pub(super) directory: PathBuf,
+    /// The name of its exercise or milestone.
+    pub(super) place: String,
+    pub(super) symptom: String,
+    /// What the checker said, if anything.
+    pub(super) sentence: String,
+    /// It is `false` if the change only filled in a stub.
+    pub(super) is_worth_a_note: bool,
 }
 
-/// Adds a sentence to the note on a bug fix, or lists the fixes.
+/// Runs the command in a lab.
 pub fn note(options: &Note) -> Result<u8> {
     let lab = Lab::here()?;
-    let all = fixes(&lab.root);
-    let offered = offered(all.iter());
-    let latest = *offered.last().context(NO_FIX)?;
+    options.run(&lab.root, &fixes(&lab.root, None))
+}
 
-    let text = match (&options.sentence, options.fix) {
-        (Some(sentence), Some(number)) => {
-            numbered(all.iter(), &number.to_string())?.describe(&lab.root, sentence)?
-        }
-        (Some(sentence), None) => latest.describe(&lab.root, sentence)?,
-        (None, _) if io::stdin().is_terminal() => ask(&lab.root, &offered)?,
-        (None, _) => list(&offered) + "Describe one with: splitbrain note --fix NUMBER \"...\"\n",
-    };
-    say(&text)?;
-    Ok(0)
+impl Note {
+    /// Adds a sentence to the note on one of these fixes, or lists them.
+    pub(super) fn run(&self, root: &Path, all: &[Fix]) -> Result<u8> {
+        let offered = offered(all);
+        let latest = *offered.last().context(NO_FIX)?;
+
+        let text = match (&self.sentence, self.fix) {
+            (Some(sentence), Some(number)) => {
+                numbered(all.iter(), &number.to_string())?.describe(root, sentence)?
+            }
+            (Some(sentence), None) => latest.describe(root, sentence)?,
+            (None, _) if io::stdin().is_terminal() => ask(root, &offered)?,
+            (None, _) => {
+                list(&offered) + "Describe one with: splitbrain note --fix NUMBER \"...\"\n"
+            }
+        };
+        say(&text)?;
+        Ok(0)
+    }
 }
 
 /// Asks for a note if bugs were fixed in this exercise since its last one. `how` says how to write
@@ -65,17 +79,16 @@ pub(super) fn reminder(lab: &Lab, folder: &Folder, how: &str) -> String {
         return String::new();
     }
 
-    let mut own = fixes(&lab.root);
-    own.retain(|fix| fix.folder.name == folder.name);
+    let mut own = fixes(&lab.root, Some(folder));
     let last_note = own.iter().filter_map(|fix| fix.written(NOTE)).max();
     own.retain(|fix| fix.written(NOTE).is_none() && fix.written("change.diff") > last_note);
-    own.retain(Fix::is_worth_a_note);
+    own.retain(|fix| fix.is_worth_a_note);
 
     match &own[..] {
         [] => String::new(),
         [fix] => format!(
             "  You fixed a bug: {}.\n  {how} to say what caused it, for your portfolio.\n",
-            shown(&fix.symptom(), 2 * COLUMNS)
+            shown(&fix.symptom, 2 * COLUMNS)
         ),
         several => format!(
             "  You fixed {} bugs. Which one taught you the most?\n  {how} to describe it for your \
@@ -87,8 +100,8 @@ pub(super) fn reminder(lab: &Lab, folder: &Folder, how: &str) -> String {
 
 /// Reads a note on one of this exercise's fixes from the terminal, and returns a confirmation.
 pub(super) fn prompt(lab: &Lab, folder: &Folder) -> Result<String> {
-    let all = fixes(&lab.root);
-    let offered = offered(all.iter().filter(|fix| fix.folder.name == folder.name));
+    let all = fixes(&lab.root, Some(folder));
+    let offered = offered(&all);
     ensure!(!offered.is_empty(), NO_FIX);
 
     write_out(CLEAR_LINE)?;
@@ -116,39 +129,48 @@ fn read(question: &str) -> Result<Option<String>> {
     Ok(Some(line.trim().to_owned()).filter(|line| !line.is_empty()))
 }
 
-fn fixes(root: &Path) -> Vec<Fix> {
+/// A lab's fixes in one exercise, or else in all.
+fn fixes(root: &Path, only: Option<&Folder>) -> Vec<Fix> {
     let fix = |(directory, repair): (PathBuf, Repair)| {
-        Some(Fix { folder: lab::find(&repair.exercise).ok()?, directory, repair })
+        let folder = lab::find(&repair.exercise).ok()?;
+        only.is_none_or(|only| only.name == folder.name).then(|| Fix {
+            number: repair.number,
+            place: folder.name.into(),
+            symptom: repair.symptom(folder),
+            is_worth_a_note: repair.is_worth_a_note(folder, &directory),
+            sentence: repair.sentence,
+            directory,
+        })
     };
     repairs::repairs(root).into_iter().filter_map(fix).collect()
 }
 
 /// Leaves out the changes that only filled in a stub, unless there are no others.
-fn offered<'a>(fixes: impl Iterator<Item = &'a Fix>) -> Vec<&'a Fix> {
-    let (bugs, stubs): (Vec<_>, Vec<_>) = fixes.partition(|fix| fix.is_worth_a_note());
+fn offered(fixes: &[Fix]) -> Vec<&Fix> {
+    let (bugs, stubs): (Vec<_>, Vec<_>) = fixes.iter().partition(|fix| fix.is_worth_a_note);
     if bugs.is_empty() { stubs } else { bugs }
 }
 
 fn numbered<'a>(mut fixes: impl Iterator<Item = &'a Fix>, number: &str) -> Result<&'a Fix> {
-    let found = fixes.find(|fix| number.parse() == Ok(fix.repair.number));
+    let found = fixes.find(|fix| number.parse() == Ok(fix.number));
     found.with_context(|| {
         format!("there is no fix {}; run 'splitbrain note' to list them", shown(number, 20))
     })
 }
 
-/// Two lines for each fix, under the name of its exercise.
+/// Two lines for each fix, under the name of its exercise or milestone.
 fn list(fixes: &[&Fix]) -> String {
     let mut text = String::new();
-    for group in fixes.chunk_by(|one, next| one.folder.name == next.folder.name) {
-        _ = writeln!(text, "Fixed in {}:", group[0].folder.name);
+    for group in fixes.chunk_by(|one, next| one.place == next.place) {
+        _ = writeln!(text, "Fixed in {}:", group[0].place);
 
         for fix in group {
             let described = if fix.written(NOTE).is_some() { " (described)" } else { "" };
-            let symptom = shown(&fix.symptom(), COLUMNS - 6 - described.len());
-            _ = writeln!(text, "{:>4}  {symptom}{described}", fix.repair.number);
+            let symptom = shown(&fix.symptom, COLUMNS - 6 - described.len());
+            _ = writeln!(text, "{:>4}  {symptom}{described}", fix.number);
 
-            if !fix.repair.sentence.is_empty() {
-                _ = writeln!(text, "        {}", shown(&fix.repair.sentence, COLUMNS - 8));
+            if !fix.sentence.is_empty() {
+                _ = writeln!(text, "        {}", shown(&fix.sentence, COLUMNS - 8));
             }
         }
     }
@@ -156,14 +178,6 @@ fn list(fixes: &[&Fix]) -> String {
 }
 
 impl Fix {
-    fn is_worth_a_note(&self) -> bool {
-        self.repair.is_worth_a_note(self.folder, &self.directory)
-    }
-
-    fn symptom(&self) -> String {
-        self.repair.symptom(self.folder)
-    }
-
     /// When one of its files was last written, if it exists.
     fn written(&self, file: &str) -> Option<SystemTime> {
         self.directory.join(file).metadata().ok()?.modified().ok()
@@ -180,7 +194,7 @@ impl Fix {
         paths::write(&file, note)?;
 
         let file = file.strip_prefix(root).unwrap_or(&file).display();
-        let symptom = shown(&self.symptom(), 2 * COLUMNS);
+        let symptom = shown(&self.symptom, 2 * COLUMNS);
         Ok(format!("Saved your note in {file} for your portfolio.\nThe bug: {symptom}.\n"))
     }
 }

@@ -7,12 +7,13 @@
 //!             the same on every machine. So anyone who doubts the page can run the same clusters
 //!             again.
 //! READ NEXT   portfolio/claims.rs → opening.rs → sections.rs → links.rs → page.rs → verify.rs;
-//!             export.rs
+//!             database.rs; export.rs
 
 mod analyses;
 mod authorship;
 mod charts;
 mod claims;
+mod database;
 mod demo;
 mod demo_scenarios;
 mod design_notes;
@@ -48,6 +49,7 @@ use splitbrain_search::grade::Medal;
 use splitbrain_term::text::{listed, width};
 use splitbrain_term::{Interrupt, write_err};
 
+use super::database::Database;
 use super::grading::cache;
 use super::grading::exam::{Exam, Examined};
 use super::grading::outcome::Outcome;
@@ -62,6 +64,7 @@ use crate::folder::Folder;
 use crate::kind::{Harness, Package};
 use crate::project::{STORE, lessons, project, steps_and_exercises};
 use claims::{Claim, Claims};
+use database::Showcase;
 use export::Export;
 use repository::{README, Readme, WORKFLOW, commit, git};
 use scaling::Design;
@@ -75,9 +78,6 @@ const PAGE: &str = "report.html";
 
 const ASSISTANTS_MAX: usize = 500;
 
-const EXPORT: &str =
-    "\nTo export your store as its own repository: splitbrain report --export ../NAME\n";
-
 /// The options of `splitbrain report`.
 #[derive(Args, Debug)]
 pub struct Report {
@@ -90,7 +90,8 @@ pub struct Report {
     /// The git URL that readers and CI install splitbrain from, saved for future reports
     #[arg(long, value_name = "URL")]
     splitbrain_url: Option<String>,
-    /// Export your store to this directory as a standalone Cargo project, named after the directory
+    /// Export the guided store to this directory as a Cargo project. Most of its code will be the
+    /// course's; for a repository that is all yours, use 'splitbrain init --database'
     #[arg(long, value_name = "DIR")]
     export: Option<PathBuf>,
     /// The URL of your exported store's published demo, saved for future exports
@@ -109,6 +110,10 @@ enum Scope {
 
 /// Grades everything that is solved again, and writes the portfolio.
 pub fn report(options: &Report) -> Result<u8> {
+    if let Some(database) = Database::here() {
+        return database::report(&database, options);
+    }
+
     let mut lab = Lab::here()?;
     upgrade::run(&mut lab)?;
 
@@ -119,7 +124,7 @@ pub fn report(options: &Report) -> Result<u8> {
     Readme::read(export.as_ref().map_or(&lab.root, |it| &it.folder))?;
     let scope = if export.is_some() { Scope::Store } else { Scope::Everything };
     let designs = if scope == Scope::Everything { Design::all(&lab.root)? } else { Vec::new() };
-    let (claims, folders) = graded(&mut lab, scope, &designs)?;
+    let (claims, folders, database) = graded(&mut lab, scope, &designs)?;
     let author = lab.state.author.clone().or_else(|| git(&lab.root, &["config", "user.name"]));
     let (author, design) = (author.filter(|it| !it.is_empty()), design_notes::sections(&lab.root)?);
     let is_claimed =
@@ -141,6 +146,7 @@ pub fn report(options: &Report) -> Result<u8> {
         repairs,
         designs,
         shifts,
+        database,
     };
     if export.is_some() {
         portfolio.store = export::sources(&portfolio)?;
@@ -153,29 +159,64 @@ pub fn report(options: &Report) -> Result<u8> {
     write(&portfolio)?;
     super::say(&format!(
         "Your portfolio has {}:\n\n  {README}\n  {PAGE}\n  {WORKFLOW}\n\n{}Publish this directory \
-         as a git repository. Anyone can verify a clone with:\n\n  {}\n{}",
+         as a git repository. Anyone can verify a clone with:\n\n  {}\n",
         contents(&portfolio),
         omissions(&portfolio) + &leftover_instructions(&portfolio) + &advice(&portfolio),
-        portfolio.command(),
-        if portfolio.has_store() { EXPORT } else { "" }
+        portfolio.command()
     ))?;
     Ok(0)
 }
 
 /// Keeps the options for later reports.
 fn remember(options: &Report, state: &mut State) -> Result<()> {
-    state.author = options.author.clone().or(state.author.take());
-    state.splitbrain_url = options.splitbrain_url.clone().or(state.splitbrain_url.take());
+    options.remember(&mut state.author, &mut state.assistants, &mut state.splitbrain_url)?;
     state.demo_url = options.demo_url.clone().or(state.demo_url.take());
-    if let Some(statement) = &options.assistants {
-        let statement = Vec::from_iter(statement.split_whitespace()).join(" ");
-        ensure!(
-            width(&statement) <= ASSISTANTS_MAX,
-            "--assistants takes up to {ASSISTANTS_MAX} characters; put the details in {README}"
-        );
-        state.assistants = Some(statement).filter(|it| !it.is_empty());
+    state.demo_url.iter().try_for_each(|url| repository::check_url(url))
+}
+
+impl Report {
+    /// Updates the saved options that a lab and a database both have.
+    fn remember(
+        &self,
+        author: &mut Option<String>,
+        assistants: &mut Option<String>,
+        splitbrain_url: &mut Option<String>,
+    ) -> Result<()> {
+        *author = self.author.clone().or(author.take());
+        *splitbrain_url = self.splitbrain_url.clone().or(splitbrain_url.take());
+
+        if let Some(statement) = &self.assistants {
+            let statement = Vec::from_iter(statement.split_whitespace()).join(" ");
+            ensure!(
+                width(&statement) <= ASSISTANTS_MAX,
+                "--assistants takes up to {ASSISTANTS_MAX} characters; put the details in {README}"
+            );
+            *assistants = Some(statement).filter(|it| !it.is_empty());
+        }
+
+        splitbrain_url.iter().try_for_each(|url| repository::check_url(url))
     }
-    state.splitbrain_url.iter().chain(&state.demo_url).try_for_each(|it| repository::check_url(it))
+}
+
+/// Suggests each of these options that has never been given.
+fn missing_options(author: Option<&str>, assistants: Option<&str>, url: Option<&str>) -> String {
+    let options = [
+        (author, "To put your name on it, add --author NAME.\n"),
+        (assistants, "To say how you used AI assistants, if at all, add --assistants \"...\".\n"),
+        (url, "To tell readers where to get splitbrain, add --splitbrain-url URL.\n"),
+    ];
+    options.iter().filter(|(value, _)| value.is_none()).map(|(_, advice)| *advice).collect()
+}
+
+/// The learner's own statement. Saying nothing must not read as having used none.
+fn assistants(statement: Option<&str>) -> String {
+    format!("**How I used AI assistants:** {}", markdown::text(statement.unwrap_or("Not stated.")))
+}
+
+/// The command that installs splitbrain, if the learner has given its URL.
+fn install(url: Option<&str>) -> String {
+    url.map(|url| format!("cargo install --locked --git {url} splitbrain-cli\n"))
+        .unwrap_or_default()
 }
 
 /// What the portfolio contains, such as `2 exercises, plus 1 library analysis`.
@@ -183,7 +224,9 @@ fn contents(portfolio: &Portfolio<'_>) -> String {
     let Portfolio { claims, folders, designs, .. } = portfolio;
     let shown: Vec<_> = folders.iter().copied().filter(|folder| portfolio.shows(folder)).collect();
     let others = analyses::counted(overview::counted(&shown), &claims.analyses);
-    let parts = [shifts::counted(&claims.shifts), Some(others), scaling::counted(designs)];
+    let database = portfolio.database.as_ref().map(|_| "your database".into());
+    let parts =
+        [database, shifts::counted(&claims.shifts), Some(others), scaling::counted(designs)];
     listed(&Vec::from_iter(parts.into_iter().flatten().filter(|it| !it.is_empty())))
 }
 
@@ -217,12 +260,13 @@ fn write(portfolio: &Portfolio<'_>) -> Result<()> {
         has_shop || !claims.analyses.is_empty() || !claims.shifts.is_empty(),
     )?;
     let text = opening::markdown(portfolio) + &portfolio.sections();
+    let text = markdown::without_repeated_pictures(text);
     let published = links::publish(&lab.root, &text)?;
     for warning in &published.warnings {
         write_err(&format!("warning: {warning}\n"))?;
     }
     let html = markdown::html(&published.markdown, &lab.root);
-    paths::write(&lab.root.join(PAGE), page::page(portfolio.title(), &html, claims))?;
+    paths::write(&lab.root.join(PAGE), page::page(&opening::title(portfolio), &html, claims))?;
     Readme::read(&lab.root)?.write(&lab.root, &published.markdown)
 }
 
@@ -232,7 +276,9 @@ fn omissions(portfolio: &Portfolio<'_>) -> String {
     for folder in portfolio.folders.iter().filter(|folder| !portfolio.shows(folder)) {
         _ = writeln!(text, "It leaves out {}, which is only a warm-up.", folder.name);
     }
-    if opening::highlight(portfolio).is_none() {
+    if let Some(database) = &portfolio.database {
+        text += &database.advice;
+    } else if opening::highlight(portfolio).is_none() {
         text += "To open it with a picture, mitigate an outage in: splitbrain watch shift\n";
     }
     text
@@ -242,16 +288,9 @@ fn omissions(portfolio: &Portfolio<'_>) -> String {
 fn advice(
     Portfolio { lab, claims, folders, author, design, repairs, designs, .. }: &Portfolio<'_>,
 ) -> String {
-    let mut text = String::new();
-    if author.is_none() {
-        text += "To put your name on it, add --author NAME.\n";
-    }
-    if lab.state.assistants.is_none() {
-        text += "To say how you used AI assistants, if at all, add --assistants \"...\".\n";
-    }
-    if lab.state.splitbrain_url.is_none() {
-        text += "To tell readers where to get splitbrain, add --splitbrain-url URL.\n";
-    }
+    let State { assistants, splitbrain_url, .. } = &lab.state;
+    let mut text =
+        missing_options(author.as_deref(), assistants.as_deref(), splitbrain_url.as_deref());
     let (steps, _) = steps_and_exercises(folders);
     for (heading, section) in design_notes::QUOTED.iter().zip(design) {
         if section.is_empty() && !steps.is_empty() {
@@ -301,17 +340,20 @@ fn leftover_instructions(Portfolio { lab, store, .. }: &Portfolio<'_>) -> String
     text
 }
 
-/// The claims of the present programs, and the exercise or step of each.
+/// The claims of the present programs, the exercise or step of each, and the database.
 fn graded(
     lab: &mut Lab,
     scope: Scope,
     designs: &[Design],
-) -> Result<(Claims, Vec<&'static Folder>)> {
+) -> Result<(Claims, Vec<&'static Folder>, Option<Showcase>)> {
     let stop = Interrupt::on_signals()?;
     let (claimed, folders) = graded_solutions(lab, scope, stop.flag())?;
     let mut claims = Claims::new(&lab.root, claimed);
     claims.designs = designs.iter().map(Design::claim).collect();
+    let mut database = None;
     if scope == Scope::Everything {
+        database = Showcase::of_lab(lab, stop.flag())?;
+        claims.database = database.as_ref().map(|showcase| showcase.claim.clone());
         claims.analyses = analyses::claims(&lab.root)?;
         claims.shifts = shifts::claims(&lab.root, stop.flag())?;
     }
@@ -326,7 +368,7 @@ fn graded(
         claims.extensions = passing_extensions(lab, stop.flag())?;
     }
     lab.save()?;
-    Ok((claims, folders))
+    Ok((claims, folders, database))
 }
 
 fn graded_solutions(

@@ -15,7 +15,7 @@ use super::journal::Bug;
 use super::progress::Pass;
 use super::simulation::{Outcome, SHRINK_RUNS, Simulation};
 use super::sources::Sources;
-use super::{Database, Milestone, Progress, Standing, build, init, milestones, screens};
+use super::{Database, Milestone, Progress, Standing, benchmark, build, init, milestones, screens};
 use crate::commands::lab::trust::Code;
 use crate::commands::page_columns;
 use crate::milestones::Test;
@@ -52,6 +52,10 @@ impl Database {
 
     /// Tests the named milestones, all that have been reached, or else the current one.
     pub fn check(&self, names: &[PathBuf], all: bool, is_json: bool) -> Result<u8> {
+        if matches!(names, [name] if name.as_os_str() == benchmark::NAME) {
+            return benchmark::run(self, is_json);
+        }
+
         let named = names.iter().map(|name| Milestone::named(&name.to_string_lossy()));
         let mut chosen = named.collect::<Result<Vec<_>>>()?;
 
@@ -83,8 +87,18 @@ impl<'a> Checker<'a> {
         Self { database, stop, is_json, shows_status: Session::here(is_json).progress }
     }
 
-    /// Stops at the first milestone that doesn't pass, and returns the exit status.
+    /// Tests the milestones, and says what comes next if they pass.
     pub(crate) fn run(&self, chosen: &[&'static Milestone]) -> Result<u8> {
+        let status = self.test(chosen)?;
+        if status == 0 {
+            let version = Sources::read(self.database)?.version();
+            self.print(&screens::what_next(&Progress::load(self.database)?, &version))?;
+        }
+        Ok(status)
+    }
+
+    /// Stops at the first milestone that doesn't pass, and returns the exit status.
+    pub(crate) fn test(&self, chosen: &[&'static Milestone]) -> Result<u8> {
         let result = self.build_and_test(chosen);
         self.clear_status();
         result
@@ -115,7 +129,6 @@ impl<'a> Checker<'a> {
 
         let progress = Progress::load(database)?;
         init::update_system_file(database, &progress)?;
-        self.print(&screens::what_next(&progress, &code.version()))?;
         Ok(0)
     }
 

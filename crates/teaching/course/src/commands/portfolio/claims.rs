@@ -10,6 +10,7 @@ use splitbrain_core::Fingerprint;
 use splitbrain_search::grade::{Graded, Medal, Standing};
 use splitbrain_sim::measures::Reading;
 
+use super::database::DatabaseClaim;
 use super::incidents::Postmortem;
 use super::scaling::DesignClaim;
 use super::{Lab, commit, sources};
@@ -43,6 +44,9 @@ pub(super) struct Claims {
     pub(super) designs: Vec<DesignClaim>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) shifts: Vec<ShiftResult>,
+    /// The learner's own database. It is verified in its own repository, so it isn't counted here.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) database: Option<DatabaseClaim>,
 }
 
 /// The claim about one exercise.
@@ -116,6 +120,7 @@ impl Claims {
             analyses: Vec::new(),
             designs: Vec::new(),
             shifts: Vec::new(),
+            database: None,
         }
     }
 
@@ -124,6 +129,7 @@ impl Claims {
             && self.analyses.is_empty()
             && self.designs.is_empty()
             && self.shifts.is_empty()
+            && self.database.is_none()
     }
 
     pub(super) const fn count(&self) -> usize {

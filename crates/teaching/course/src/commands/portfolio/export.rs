@@ -1,4 +1,4 @@
-//! `splitbrain report --export`: the learner's store as a repository that needs only cargo.
+//! `splitbrain report --export`: the guided store as a repository that needs only cargo.
 //!
 //! RULES       Its README leads with the store. Each figure in it was measured on the files that
 //!             are exported. Only a new folder, or an earlier export, is written to.
@@ -15,7 +15,9 @@ use splitbrain_builder::workspace;
 use splitbrain_search::grade::Medal;
 use splitbrain_term::text::count;
 use splitbrain_term::write_err;
+use walkdir::WalkDir;
 
+use super::authorship::Share;
 use super::claims::{Claims, fingerprint};
 use super::export_files::{self, INDEX, OURS, REPORT};
 use super::markdown::{self, code, text};
@@ -153,10 +155,11 @@ impl Export {
     fn markdown(&self, portfolio: &Portfolio<'_>, speed: Option<&str>) -> String {
         let by = portfolio.author.iter().map(|author| format!(", by **{}**", text(author)));
         let out = format!(
-            "# {}\n\n{} in Rust{}. It speaks the Redis protocol.\n\n{}\n\n{}{}",
+            "# {}\n\n{} in Rust{}. It speaks the Redis protocol.\n\n{}\n\n{}\n\n{}{}",
             text(&self.name),
             portfolio.title_of_store(),
             by.collect::<String>(),
+            self.origin(portfolio),
             portfolio.assistants(),
             portfolio.picture(),
             demo_link(portfolio.lab)
@@ -180,6 +183,26 @@ impl Export {
             ("Authorship", layout(portfolio.provided()) + &portfolio.authorship()),
             ("Reproduce the results", repeat),
         ]))
+    }
+
+    /// Says how much of the repository is the learner's.
+    fn origin(&self, portfolio: &Portfolio<'_>) -> String {
+        let lines = |directory: &str| -> u64 {
+            let entries = WalkDir::new(self.folder.join(directory)).into_iter().flatten();
+            let files = entries.filter(|it| it.path().extension().is_some_and(|it| it == "rs"));
+            let texts = files.filter_map(|file| fs::read_to_string(file.path()).ok());
+            texts.map(|text| text.lines().count() as u64).sum()
+        };
+
+        format!(
+            "This is a guided project from the splitbrain course, and most of this repository is \
+             the course's. My work is in [src](store/src), which has {} lines of Rust, and [{}% of \
+             that code](#authorship) differs from the course's. The other {} lines are the \
+             course's runtime, simulator and tests.",
+            count(lines("src")),
+            Share::in_store(&portfolio.store, STORE).percent(),
+            count(lines("provided") + lines(OURS))
+        )
     }
 
     /// Copies the files to which this text or the design note leads, and returns the text with

@@ -5,6 +5,8 @@ use std::fmt::Write as _;
 use super::markdown::{self, text};
 
 pub(super) struct Highlight {
+    /// The title of a portfolio that opens with it, as plain text.
+    pub(super) title: String,
     /// One sentence in the first person, as plain text.
     pub(super) claim: String,
     /// The sentences that follow it, as plain text.

@@ -101,6 +101,7 @@ impl Postmortem {
 pub(super) fn highlight(root: &Path, folder: &Folder) -> Highlight {
     let [failing, _] = RUNS.map(|run| directory(folder, run));
     Highlight {
+        title: format!("A post-mortem: {}", folder.settings.title),
         claim: format!("I found the cause of the simulated incident “{}”.", folder.settings.title),
         details: format!(
             "I fixed the {} service, and wrote a post-mortem.",
@@ -120,7 +121,7 @@ pub(super) fn write_up(root: &Path, file: &Path) -> Result<Option<String>> {
     let caveat = postmortem::missing(&note)
         .map(|it| format!("*This post-mortem is a draft. Still to write: {}.*\n\n", text(&it)));
     Ok(placeholders::has_content(&note)
-        .then(|| caveat.unwrap_or_default() + &with_minor_headings(&closed(&note))))
+        .then(|| caveat.unwrap_or_default() + &with_minor_headings(&closed(&note), "####")))
 }
 
 fn note(root: &Path, folder: &Folder) -> Result<String> {
@@ -158,8 +159,8 @@ fn comparison(folder: &Folder, runs: &[Dashboard; 2]) -> String {
     table
 }
 
-/// Moves a note's headings below the incident's own, and drops those that have no text.
-fn with_minor_headings(note: &str) -> String {
+/// Gives a note's headings this level, such as `####`, and drops those that have no text.
+pub(super) fn with_minor_headings(note: &str, level: &str) -> String {
     let headings = parser(note).into_offset_iter();
     let headings = headings.filter(|it| matches!(it.0, Event::Start(Tag::Heading { .. })));
     let headings = Vec::from_iter(headings.map(|it| it.1));
@@ -169,7 +170,7 @@ fn with_minor_headings(note: &str) -> String {
         let title = note[heading.clone()].lines().next().unwrap_or("").trim_matches(['#', ' ']);
         let body = note[heading.end..start(index + 1)].trim_matches('\n');
         if !body.trim().is_empty() {
-            _ = write!(result, "#### {title}\n\n{body}\n\n");
+            _ = write!(result, "{level} {title}\n\n{body}\n\n");
         }
     }
     result.trim_end().into()

@@ -86,7 +86,7 @@ fn local_addresses(text: &str) -> BTreeSet<String> {
     addresses.filter(|address| is_local(address)).map(String::from).collect()
 }
 
-fn is_local(address: &str) -> bool {
+pub(super) fn is_local(address: &str) -> bool {
     !address.contains(':') && !address.starts_with("//")
 }
 
@@ -109,10 +109,10 @@ fn relocate(root: &Path, address: &str, copies: &mut Copies) -> Result<String> {
 }
 
 /// Decodes an address, unless it leaves the lab.
-fn file_in_lab(address: &str) -> Result<String> {
+pub(super) fn file_in_lab(address: &str) -> Result<String> {
     let file = markdown::file_at(address).context("it is not a valid path")?;
     let is_inside = file.split('/').all(|part| !matches!(part, "" | "." | ".."));
-    ensure!(is_inside, "it is not a path inside the lab");
+    ensure!(is_inside, "it is not a path inside the repository");
     Ok(file)
 }
 

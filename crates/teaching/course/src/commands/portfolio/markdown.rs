@@ -4,7 +4,7 @@
 //!             links only to files and to web addresses. A picture is part of the page, but within
 //!             an `img`, where no script of it runs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
@@ -15,6 +15,7 @@ use splitbrain_checkers::show::place::escaped;
 use splitbrain_term::text::shown;
 
 use crate::commands::grading::foreign;
+use crate::commands::wrap::first_words;
 
 /// A larger picture is only linked.
 const PICTURE_BYTES_MAX: u64 = 512 << 10;
@@ -23,10 +24,15 @@ const LINE_COLUMNS_MAX: usize = 600;
 /// One line of plain text.
 pub(super) fn text(plain: &str) -> String {
     let escape = |letter: char| "\\`*_[]<>&|#!~$".contains(letter).then_some('\\');
-    shown(plain, LINE_COLUMNS_MAX)
+    shortened(plain, LINE_COLUMNS_MAX)
         .chars()
         .flat_map(|letter| escape(letter).into_iter().chain([letter]))
         .collect()
+}
+
+/// One line of at most this width. It ends after a whole word, unless the first one is too long.
+pub(super) fn shortened(plain: &str, columns: usize) -> String {
+    first_words(&shown(plain, 2 * columns), columns)
 }
 
 /// A block of code, whatever it contains.
@@ -115,6 +121,22 @@ pub(super) fn without_links(mut markdown: String, is_unwanted: &dyn Fn(&str) -> 
             }
         }
     }
+}
+
+/// Shows each picture only once. Its later uses become links.
+pub(super) fn without_repeated_pictures(mut markdown: String) -> String {
+    let mut seen = BTreeSet::<String>::new();
+    let repeated = parser(&markdown).into_offset_iter().filter_map(|(event, range)| match event {
+        Event::Start(Tag::Image { dest_url, .. }) => {
+            (!seen.insert(dest_url.into())).then_some(range.start)
+        }
+        _ => None,
+    });
+
+    for exclamation_mark in Vec::from_iter(repeated).into_iter().rev() {
+        markdown.remove(exclamation_mark);
+    }
+    markdown
 }
 
 /// The ranges to replace, each with its replacement.
@@ -292,6 +314,18 @@ mod tests {
             let readme = sections([("A", written.to_owned())].into_iter());
             assert_eq!(readme.trim_end(), format!("## A\n\n{published}"));
         }
+    }
+
+    #[test]
+    fn a_shortened_text_ends_after_a_word() {
+        assert_eq!(shortened("The handler was cancelled halfway", 22), "The handler was …");
+        assert_eq!(shortened("The handler", 11), "The handler");
+    }
+
+    #[test]
+    fn a_picture_is_shown_once() {
+        let markdown = without_repeated_pictures("![a](a.svg) ![b](b.svg) ![c](a.svg)".into());
+        assert_eq!(markdown, "![a](a.svg) ![b](b.svg) [c](a.svg)");
     }
 
     #[test]

@@ -5,6 +5,8 @@ use std::fmt::Write as _;
 
 use splitbrain_term::text::{count, listed, plural};
 
+use super::authorship::Share;
+use super::database::Showcase;
 use super::highlight::Highlight;
 use super::markdown::text;
 use super::sections::{ARCHITECTURE, EXERCISES, IMPLEMENTED, Portfolio};
@@ -13,25 +15,48 @@ use crate::commands::lab::paths;
 use crate::commands::store::provided::REPLICATION_STEP;
 use crate::folder::Folder;
 use crate::language::Language;
+use crate::project::STORE;
 
 const MECHANISMS_NAMED: usize = 4;
 const EXERCISES_NAMED: usize = 4;
 
+/// Names the work that the portfolio opens with, as plain text.
+pub(super) fn title(portfolio: &Portfolio<'_>) -> String {
+    let database = portfolio.database.as_ref().map(Showcase::title);
+    let title = database.or_else(|| Some(highlight(portfolio)?.title));
+    title.unwrap_or_else(|| "Distributed systems, built and broken".into())
+}
+
 pub(super) fn markdown(portfolio: &Portfolio<'_>) -> String {
-    let mut out = format!("# {}\n\n", portfolio.title());
+    let mut out = format!("# {}\n\n", text(&title(portfolio)));
     out.extend(portfolio.author.iter().map(|author| format!("By **{}**\n\n", text(author))));
-    out.extend(highlight(portfolio).map(|highlight| highlight.markdown()));
-    _ = write!(
-        out,
-        "This work was tested with splitbrain, a course whose deterministic simulator injects \
-         faults and checks every response.\n\n{}{}\n{}\n\nTo check this work, [give me a 30-minute \
-         incident](#interview-me), or run `{}` to repeat all tests on your machine.\n\n",
-        investigations(portfolio),
-        programs(portfolio),
-        portfolio.assistants(),
-        portfolio.command()
+
+    let highlight = highlight(portfolio).map(|it| it.markdown()).unwrap_or_default();
+    let summary = investigations(portfolio) + &programs(portfolio);
+    let work = format!(
+        "{highlight}This work was tested with splitbrain, a course whose deterministic simulator \
+         injects faults and checks every response.\n\n{summary}\n"
     );
-    out
+    let assistants = portfolio.assistants();
+
+    let Some(database) = &portfolio.database else {
+        return format!(
+            "{out}{work}{assistants}\n\nTo check this work, [give me a 30-minute \
+             incident](#interview-me), or run `{}` to repeat all tests on your machine.\n\n",
+            portfolio.command()
+        );
+    };
+
+    let (link, other_work) = match summary.is_empty() {
+        true => ("", String::new()),
+        false => (" There is [more work](#other-work) below.", format!("## Other work\n\n{work}")),
+    };
+    format!(
+        "{out}{}{assistants}\n\nTo check this work, [interview me on this code](#interview-me), or \
+         [repeat the tests](#reproduce-the-results).{link}\n\n{}{other_work}",
+        database.summary(),
+        database.sections()
+    )
 }
 
 /// The work that says the most about its author, among those that have a picture.
@@ -55,6 +80,7 @@ fn store(portfolio: &Portfolio<'_>) -> Option<Highlight> {
     let own: Vec<_> = own.take(MECHANISMS_NAMED).collect();
     let names: Vec<_> = own.iter().map(|part| mid_sentence(&part.mechanism.name)).collect();
     (!names.is_empty()).then(|| Highlight {
+        title: portfolio.title_of_store().into(),
         claim: format!("I implemented {} for a database in Rust.", listed(&names)),
         details: "The blue layers contain my own code.".into(),
         picture: ARCHITECTURE.into(),
@@ -69,6 +95,7 @@ fn exercise(portfolio: &Portfolio<'_>) -> Option<Highlight> {
     let root = &portfolio.lab.root;
     hardest_first(portfolio).into_iter().filter(|folder| !folder.is_warm_up()).find_map(|folder| {
         Some(Highlight {
+            title: folder.built().into(),
             claim: format!(
                 "I solved the exercise “{}” in {}.",
                 folder.built(),
@@ -112,9 +139,19 @@ fn investigations(portfolio: &Portfolio<'_>) -> String {
 /// The summary's lines about the store and the exercises.
 fn programs(portfolio: &Portfolio<'_>) -> String {
     let mut out = String::new();
+    if portfolio.has_store() {
+        _ = writeln!(
+            out,
+            "- **{}** in Rust, from the course's guided project. [My share](#authorship) of its \
+             code is {}%.",
+            portfolio.title_of_store(),
+            Share::in_store(&portfolio.store, STORE).percent()
+        );
+    }
     let runs = portfolio.runs();
     if runs > 0 {
-        _ = writeln!(out, "- The Rust code has passed **{} simulated runs**.", count(runs));
+        let code = if portfolio.has_store() { "The store" } else { "The exercises' Rust code" };
+        _ = writeln!(out, "- {code} has passed **{} simulated runs**.", count(runs));
     }
     if let [(few, base), .., (many, most)] = charts::throughputs(portfolio.claims)[..] {
         let times = charts::factor(most, base);

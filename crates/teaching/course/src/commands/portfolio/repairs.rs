@@ -93,6 +93,7 @@ pub(super) fn markdown(all: &[Shown], root: &Path) -> String {
 pub(super) fn highlight(all: &[Shown], root: &Path) -> Option<Highlight> {
     all.iter().take(SHOWN).filter(|shown| shown.note.is_some()).find_map(|shown| {
         Some(Highlight {
+            title: format!("A bug and its fix: {}", shown.folder.built()),
             claim: format!(
                 "I fixed and explained a bug in my code for “{}”.",
                 shown.folder.built()

@@ -166,6 +166,7 @@ pub(super) fn highlight(designs: &[Design]) -> Option<Highlight> {
     let run = &designs[position].run;
     let survived = run.bad_days.iter().filter(|day| day.failure.is_none()).count();
     Some(Highlight {
+        title: format!("A system design: {}", run.title),
         claim: format!(
             "I designed a system that meets every goal of “{}” for ${} a month.",
             run.title,

@@ -13,6 +13,7 @@ use splitbrain_term::text::{count, listed};
 
 use super::authorship::{Share, is_our_text};
 use super::claims::{Claim, Claims};
+use super::database::Showcase;
 use super::markdown::{self, code, text};
 use super::mechanisms::{self, Implemented};
 use super::{analyses, charts, design_notes, incidents, repairs, scaling, shifts, survived_faults};
@@ -48,15 +49,11 @@ pub(super) struct Portfolio<'a> {
     /// The designs saved from the scaling game.
     pub(super) designs: Vec<scaling::Design>,
     pub(super) shifts: Vec<shifts::Entry<'a>>,
+    pub(super) database: Option<Showcase>,
 }
 
 impl<'a> Portfolio<'a> {
-    /// It names only what the finished stages have built, if the learner wrote some of it.
-    pub(super) fn title(&self) -> &'static str {
-        let has_own_part = self.implemented().iter().any(|part| part.is_own);
-        self.result().filter(|_| has_own_part).unwrap_or("Distributed systems, built and broken")
-    }
-
+    /// It names only what the finished stages have built.
     pub(super) fn title_of_store(&self) -> &'static str {
         self.result().unwrap_or("A key-value store (work in progress)")
     }
@@ -75,7 +72,7 @@ impl<'a> Portfolio<'a> {
             (scaling::HEADING, scaling::markdown(&self.designs)),
             ("Libraries I tested", analyses::markdown(&self.lab.root, &self.claims.analyses)),
             self.bugs(),
-            ("Interview me", shifts::interview(&self.shifts)),
+            ("Interview me", self.interview()),
             (heading, self.picture() + &mechanisms),
         ];
         let last = [
@@ -91,10 +88,16 @@ impl<'a> Portfolio<'a> {
         (repairs::HEADING, repairs::markdown(&self.repairs, &self.lab.root))
     }
 
-    /// The learner's own statement. Saying nothing must not read as having used none.
+    fn interview(&self) -> String {
+        let shift = shifts::interview(&self.shifts);
+        match &self.database {
+            Some(database) => format!("{}### Or put me on call\n\n{shift}", database.interview()),
+            None => shift,
+        }
+    }
+
     pub(super) fn assistants(&self) -> String {
-        let statement = self.lab.state.assistants.as_deref().unwrap_or("Not stated.");
-        format!("**How I used AI assistants:** {}", text(statement))
+        super::assistants(self.lab.state.assistants.as_deref())
     }
 
     /// The sections on the design and on its tests, each with its heading.
@@ -228,7 +231,7 @@ impl<'a> Portfolio<'a> {
 
     /// A warm-up is only shown if the portfolio would otherwise be empty.
     pub(super) fn shows(&self, folder: &Folder) -> bool {
-        !folder.is_warm_up() || self.claims.count() == 1
+        !folder.is_warm_up() || self.claims.count() == 1 && self.database.is_none()
     }
 
     fn has_blank_start(&self) -> bool {
@@ -255,11 +258,8 @@ impl<'a> Portfolio<'a> {
         self.steps_with(stage, Medal::Efficient) == stage.required().count()
     }
 
-    /// The command that installs splitbrain, if the learner has given its URL.
     pub(super) fn install(&self) -> String {
-        let url = self.lab.state.splitbrain_url.as_ref();
-        url.map(|url| format!("cargo install --locked --git {url} splitbrain-cli\n"))
-            .unwrap_or_default()
+        super::install(self.lab.state.splitbrain_url.as_deref())
     }
 
     pub(super) fn stages(&self) -> String {
@@ -374,12 +374,14 @@ impl<'a> Portfolio<'a> {
             "\n\nEach library analysis also needs Linux, its package manager (pip, npm or cargo), and the programs in its `system.toml`, such as Python and Redis."
         };
         let shifts = shifts::requirements(&self.claims.shifts);
+        let database = self.database.iter().map(|it| format!("\n\n{}", it.how_to_verify()));
+        let database = String::from_iter(database);
         format!(
             "In a clone of this repository, with splitbrain {}:\n\n{}This builds the code, repeats \
              each simulated run exactly, and compares the results with those in \
              [report.html](report.html).{} [CI](.github/workflows/verify.yml) does the same after \
              each push. To build with cargo, first run `splitbrain init .` to unpack the library.\
-             {shifts}{requirements}",
+             {database}{shifts}{requirements}",
             text(&self.claims.version),
             code("sh", &(self.install() + self.command())),
             if self.has_real_servers() { real } else { "" }

@@ -11,6 +11,7 @@ use std::{fmt, fs};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
+use splitbrain_core::Validity;
 use splitbrain_search::Session;
 use splitbrain_search::grade::{Graded, Medal, Standing};
 use splitbrain_term::text::{plural, shown};
@@ -18,7 +19,7 @@ use splitbrain_term::{Interrupt, write_err, write_out};
 
 use super::authorship::Share;
 use super::claims::{Claim, Claims, fingerprint};
-use super::{PAGE, analyses, export_files, scaling, shifts, sources};
+use super::{PAGE, analyses, database, export_files, scaling, shifts, sources};
 use crate::commands::grading::exam::Exam;
 use crate::commands::grading::foreign::{self, Foreign, printable};
 use crate::commands::grading::outcome::{NO_VERDICT, Outcome};
@@ -36,11 +37,11 @@ use crate::project::steps_and_exercises;
 /// The options of `splitbrain verify`.
 #[derive(Args, Debug)]
 pub struct Verify {
-    /// The path or git URL of a lab directory with a report, or of an exported store
+    /// The path or git URL of a lab directory or a database with a report, or of an exported store
     #[arg(value_name = "DIR|GIT-URL")]
     from: String,
-    /// Also test the shop, shifts, library analyses and the store's real servers. They are not
-    /// sandboxed, so they can access your files and the network
+    /// Also test a database, the shop, shifts, library analyses and the store's real servers. They
+    /// are not sandboxed, so they can access your files and the network
     #[arg(long)]
     real: bool,
     #[command(flatten)]
@@ -88,6 +89,9 @@ impl Tally {
 pub fn verify(options: &Verify) -> Result<u8> {
     let place = Path::new(PLACE);
     let mut folder = fetched(&options.from, place)?;
+    if folder.join(database::FILE).is_file() {
+        return verify_database(options, &folder);
+    }
     if !folder.join(PAGE).exists() && export_files::is_one(&folder) {
         folder = export_files::as_lab(&folder, &place.join("lab"))?;
     }
@@ -145,6 +149,19 @@ pub fn verify(options: &Verify) -> Result<u8> {
     conclude(options, &claims, same, tally)
 }
 
+fn verify_database(options: &Verify, root: &Path) -> Result<u8> {
+    let may_run = options.real || options.consent.trust;
+    let results = database::verify(root, may_run, Interrupt::on_signals()?.flag())?;
+
+    let count = |validity| results.iter().filter(|result| **result == validity).count();
+    let (refuted, inconclusive) = (count(Validity::Invalid), count(Validity::Unknown));
+    let tally = Tally { refuted, inconclusive, ..Tally::default() };
+
+    let (status, verdict) = summary(&options.from, results.len(), tally);
+    write_out(&format!("\n{verdict}"))?;
+    Ok(status)
+}
+
 fn conclude(options: &Verify, claims: &Claims, same: bool, tally: Tally) -> Result<u8> {
     let Tally { skipped, inconclusive, .. } = tally;
     // With --real, nothing is skipped on purpose.
@@ -155,6 +172,9 @@ fn conclude(options: &Verify, claims: &Claims, same: bool, tally: Tally) -> Resu
     };
     let (status, verdict) = summary(&options.from, claims.count(), tally);
     write_out(&format!("\n{verdict}"))?;
+    if let Some(claim) = &claims.database {
+        write_out(&database::not_checked(claim))?;
+    }
     if !same {
         write_out(&other_version(claims))?;
     }
@@ -224,6 +244,7 @@ fn summary(from: &str, all: usize, tally: Tally) -> (u8, String) {
     let (refuted, left_out) = (tally.refuted, tally.skipped + tally.inconclusive + tally.outdated);
     let from = if from == "." { "the current directory" } else { from };
     match (refuted, left_out) {
+        _ if all == 0 => (2, format!("inconclusive: there is nothing to check in {from}\n")),
         (0, 0) => (0, format!("confirmed in {from}\n")),
         (0, _) => (2, format!("inconclusive: {left_out} of {all} claims were not checked\n")),
         _ => (1, format!("refuted: {refuted} of {all} claims\n")),
@@ -232,12 +253,13 @@ fn summary(from: &str, all: usize, tally: Tally) -> (u8, String) {
 
 /// The folder, or a fresh clone of the repository.
 fn fetched(from: &str, place: &Path) -> Result<PathBuf> {
-    if Path::new(from).join(PAGE).is_file() || export_files::is_one(from.as_ref()) {
+    let has_report = [PAGE, database::FILE].iter().any(|it| Path::new(from).join(it).is_file());
+    if has_report || export_files::is_one(from.as_ref()) {
         return Ok(from.into());
     }
     let is_address = from.contains("://") || from.contains('@') || from.ends_with(".git");
     if !is_address {
-        bail!("{from} has no {PAGE}; run 'splitbrain report' in a lab directory to create it");
+        bail!("{from} has no {PAGE} or {}; run 'splitbrain report' there first", database::FILE);
     }
     let clone = place.join("clone");
     if clone.exists() {

@@ -11,7 +11,7 @@ use super::chart::{self, Harm};
 use crate::commands::analysis::section_events;
 use crate::commands::lab::{diff, paths, placeholders, postmortem};
 use crate::commands::portfolio::highlight::Highlight;
-use crate::commands::portfolio::markdown::{code, inline_code, text};
+use crate::commands::portfolio::markdown::{code, inline_code, shortened, text};
 use crate::commands::portfolio::{design_notes, incidents};
 use crate::commands::shift::{Shift, ShiftResult};
 use crate::project::Files;
@@ -84,6 +84,7 @@ impl<'a> Entry<'a> {
         deeds.extend(result.repaired.then_some("left no order damaged"));
         deeds.extend(result.fixed.then_some("fixed the code"));
         Some(Highlight {
+            title: format!("On call: {}", result.cause),
             claim: format!(
                 "In a simulated outage, I cut the number of harmed customers from {} to {}.",
                 count(baseline.total),
@@ -249,7 +250,7 @@ fn explanation(note: &str) -> Option<String> {
             Event::SoftBreak | Event::HardBreak => paragraph.push(' '),
             Event::End(TagEnd::Image | TagEnd::Heading(_)) => paragraph.clear(),
             Event::End(TagEnd::Paragraph | TagEnd::Item) if !paragraph.trim().is_empty() => {
-                return Some(shown(paragraph.trim(), QUOTE_COLUMNS_MAX));
+                return Some(shortened(paragraph.trim(), QUOTE_COLUMNS_MAX));
             }
             _ => {}
         }
