@@ -94,6 +94,7 @@ blockquote{margin-left:0;padding-left:16px;border-left:3px solid var(--rule)}\
 img{max-width:100%}li code{overflow-wrap:anywhere}ins,del{text-decoration:none}\
 ins{color:var(--vote-reply)}del{color:var(--bad)}\
 pre code{padding:0}table{display:block;overflow-x:auto}\
+table+table{margin-top:24px}\
 td,th{padding:6px 16px 6px 0;border-bottom:1px solid var(--rule);text-align:left}\
 .won{width:100%;border-collapse:collapse}\
 .won td,.won th{padding:10px 16px 10px 0;border-bottom:1px solid var(--rule);text-align:left;\
