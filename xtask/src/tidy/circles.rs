@@ -60,7 +60,9 @@ pub(super) fn circles(tree: &Tree) -> Result<Vec<Complaint>> {
 /// The modules of each crate, by its folder.
 fn crates(tree: &Tree) -> Result<BTreeMap<&str, Modules>> {
     let mut crates: BTreeMap<&str, Modules> = BTreeMap::new();
-    for file in tree.ending(".rs") {
+
+    // These stand for learners' code, and were written from the briefs alone.
+    for file in tree.ending(".rs").filter(|file| !file.starts_with("course/database/solutions/")) {
         let Some((folder, path)) = file.split_once("/src/") else { continue };
         let mut path: Path = path.trim_end_matches(".rs").split('/').map(String::from).collect();
         path.retain(|name| !matches!(&**name, "lib" | "main" | "mod"));

@@ -16,6 +16,7 @@ mod dev;
 mod grade;
 mod grading;
 mod init;
+mod keys;
 mod lab;
 mod note;
 mod portfolio;

@@ -12,7 +12,7 @@ use crate::project::{lessons, project};
 
 /// The estimated time for a shift, and for extending the test of a library.
 const SHIFT_MINUTES: u32 = 60;
-const ANALYSIS_MINUTES: u32 = 60;
+const ANALYSIS_MINUTES: u32 = 90;
 
 /// Something to do in the course.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -7,6 +7,7 @@ use crate::random::Random;
 
 const SEPARATOR: u8 = b'/';
 const NAME_MAX: usize = 24;
+const DOTS_MAX: usize = 1_000;
 
 /// Returns `name`, extended to at least `length` bytes.
 pub(crate) fn padded(name: &str, length: usize) -> Vec<u8> {
@@ -18,7 +19,10 @@ pub(crate) fn padded(name: &str, length: usize) -> Vec<u8> {
     let seed = name.bytes().fold(0, |seed: u64, byte| seed.wrapping_mul(31) ^ u64::from(byte));
     let mut random = Random(seed);
 
-    // The filler is printable for the sake of reports, but it hardly compresses.
+    // Reports are easier to read with dots, but a large value must not compress well.
+    if length <= DOTS_MAX {
+        value.resize(length.max(value.len()), b'.');
+    }
     while value.len() < length {
         value.extend((random.next() & 0x3F3F_3F3F_3F3F_3F3F).to_le_bytes().map(|bits| b'0' + bits));
     }

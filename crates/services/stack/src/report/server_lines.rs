@@ -50,11 +50,7 @@ impl<'a> ServerLines<'a> {
         let sent = |call: &Call| format!("the response to {} was sent", request(call));
         match self.responses[..] {
             [first, second] if first.response_frames == second.response_frames => {
-                let requests = format!("{} and {}", request(first), request(second));
-                all.push((
-                    format!("the responses to {requests} were sent"),
-                    &first.response_frames[..],
-                ));
+                all.push(("both responses were sent".into(), &first.response_frames[..]));
             }
             [first, second] => {
                 let stacks = [&first.response_frames[..], &second.response_frames[..]];

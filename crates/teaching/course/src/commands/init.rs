@@ -10,6 +10,7 @@ use splitbrain_term::write_out;
 
 use super::lab::Lab;
 use super::lab::generated_files::{is_current, write_files};
+use super::lab::paths::shell_word;
 use super::progress::overview;
 use super::store::upgrade;
 use crate::folder::exercises;
@@ -63,11 +64,6 @@ fn path_command() -> Option<String> {
         Some(found) if found == own && !is_temporary => None,
         Some(_) => Some(format!("  export PATH={directory}:\"$PATH\"\n")),
     }
-}
-
-pub(crate) fn shell_word(path: &Path) -> String {
-    let text = path.to_string_lossy();
-    shlex::try_quote(&text).map_or_else(|_| text.to_string(), String::from)
 }
 
 #[cfg(test)]

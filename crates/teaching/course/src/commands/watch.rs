@@ -7,10 +7,9 @@
 //!             editors that save by renaming, with network drives and with containers. Without a
 //!             terminal there are no keys, and each verdict is printed when it is ready. The last
 //!             line shows what the learner can do next.
-//! READ NEXT   watch/keys.rs → watch/view.rs → watch/stepper.rs
+//! READ NEXT   keys.rs → watch/view.rs → watch/stepper.rs
 
 mod background;
-pub(super) mod keys;
 mod lines;
 mod list;
 mod next_stop;
@@ -40,6 +39,7 @@ use super::grading::exam::{Exam, Examined};
 use super::grading::outcome::{Outcome, Step};
 use super::grading::rerun::Rerun;
 use super::grading::scratch;
+use super::keys::{CLEAR, Key, Keyboard, Size};
 use super::lab::snapshot::{Snapshot, Version};
 use super::lab::{Lab, Record, paths, solutions};
 use super::progress::overview;
@@ -53,7 +53,6 @@ use crate::folder::Folder;
 use crate::learning_path::Stop;
 use crate::project::{Files, lessons};
 use background::{Background, Status};
-use keys::{Key, Keyboard, Size};
 use list::List;
 use stepper::Steps;
 use view::{Next, Text, View};
@@ -71,8 +70,6 @@ enum Event {
 
 /// How often the files are read.
 const PACE: Duration = Duration::from_millis(100);
-/// Clears the screen and the lines that have scrolled out of it.
-pub(super) const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
 
 /// Opens the page of a run, and returns its address.
 pub type OpenPage = Box<dyn Fn(&Path) -> String>;

@@ -39,11 +39,16 @@ impl Injections {
         }
         let links = record.calls.iter().map(|it| [it.from, it.to]).chain(record.links.clone());
         self.links.extend(links.flat_map(|[from, to]| [[from, to], [to, from]]));
+
+        // A scenario has to suit any leader, so it also cuts links that happen to be idle.
+        let has_scenarios = self.misses.len() > 1;
+        let may_be_idle = has_scenarios && recipe.awaits_cluster;
+
         let misses = Vec::from_iter(recipe.faults().filter_map(|(id, fault)| {
             let why = miss(system, record, id, fault)
-                .or_else(|| self.no_effect(system, fault))
+                .or_else(|| self.no_effect(system, fault, may_be_idle))
                 .or_else(|| kept_writes(system, result, fault))
-                .or_else(|| unnoticed(system, record, id, fault))?;
+                .or_else(|| unnoticed(system, record, id, fault).filter(|_| !may_be_idle))?;
             Some(format!("the fault '{}' {why}", describe(fault)))
         }));
 
@@ -68,13 +73,13 @@ impl Injections {
         }
     }
 
-    fn no_effect(&self, system: &System, fault: &Fault) -> Option<String> {
+    fn no_effect(&self, system: &System, fault: &Fault, may_be_idle: bool) -> Option<String> {
         if fault.duration_ms == 0 && !fault.kind.is_kill() && fault.kind != FaultKind::Failover {
             return Some("ended as soon as it started; raise for=".into());
         }
         let [from, to] = groups(system, fault);
         let has_traffic = self.links.iter().any(|[a, b]| from.contains(a) && to.contains(b));
-        (!to.is_empty() && !has_traffic)
+        (!to.is_empty() && !has_traffic && !may_be_idle)
             .then(|| "had no effect, because the two sides never call each other".into())
     }
 }

@@ -1,13 +1,14 @@
 //! `splitbrain init --database`: adds the briefs and a few files to a Cargo package.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use super::{Database, Progress, system_file};
-use crate::commands::init::shell_word;
+use crate::commands::lab::paths::shell_word;
 use crate::commands::lab::trust::Code;
 use crate::commands::lab::{Lab, paths};
 use crate::commands::say;
@@ -93,6 +94,11 @@ fn create_package(root: &Path) -> Result<()> {
     });
     ensure!(is_empty, "{} is neither empty nor a Cargo package", root.display());
 
+    // Cargo would add the package to that workspace, and edit its manifest.
+    if let Some(project) = root.ancestors().find(|it| it.join("Cargo.toml").exists()) {
+        bail!("choose a directory outside the Cargo project in {}", project.display());
+    }
+
     let mut cargo = Command::new("cargo");
     cargo.args([if root.exists() { "init" } else { "new" }, "--bin", "--quiet"]).arg(root);
 
@@ -117,6 +123,11 @@ fn write_starters(database: &Database) -> Result<()> {
     }
 
     if Database::at(&database.root).is_none() {
+        let mut options = fs::File::options();
+        let mut gitignore =
+            options.create(true).append(true).open(database.root.join(".gitignore"))?;
+        writeln!(gitignore, "\n/data\n/{}*", system_file::TEST_PREFIX)?;
+
         Progress::new().save(database)?;
     }
     write_briefs(database)

@@ -13,7 +13,7 @@ use splitbrain_builder::progress_of;
 use splitbrain_search::grade::PROGRESS;
 
 use super::Database;
-use super::system_file::TESTS;
+use super::system_file::TEST_PREFIX;
 use crate::commands::lab::paths;
 use crate::commands::page_columns;
 use crate::milestones::Test;
@@ -63,7 +63,8 @@ impl Simulation<'_> {
     /// Runs the test without faults, and then with these seeds, or else with all of its own.
     pub(super) fn run(&self, test: &Test, seeds: Option<Range<u64>>) -> Result<Outcome> {
         let root = &self.database.root;
-        let [system, faults] = ["toml", "txt"].map(|it| format!("{TESTS}/{}.{it}", test.name));
+        let system = format!("{TEST_PREFIX}{}.toml", test.name);
+        let faults = format!(".splitbrain/scenarios/{}.txt", test.name);
         paths::write(&root.join(&system), test.system_file())?;
 
         let scenarios = test.all_scenarios();

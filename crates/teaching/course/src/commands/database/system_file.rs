@@ -5,8 +5,9 @@ use std::fmt::Write as _;
 use super::build::{CLIENT, SERVER};
 use crate::milestones::Test;
 
-/// Where the files of the tests are written.
-pub(super) const TESTS: &str = ".splitbrain/tests";
+/// How the name of a test's file begins. Reports name source files from that file's directory,
+/// so it has to be at the top of the repository.
+pub(super) const TEST_PREFIX: &str = ".milestone-";
 
 /// The servers that A, B and C stand for. In the first three orders, each has each letter once.
 pub(super) const ORDERS: [[usize; 3]; 6] =
@@ -32,13 +33,10 @@ impl Test {
         let usual_ms = if self.servers == 1 { 500 } else { 1_500 };
         let time_ms = self.seconds.map_or(usual_ms, |seconds| seconds * 1_000);
 
-        // With `longest-fault`, a replay doesn't stretch the faults until they overlap.
         format!(
-            "# The test '{}': {}. 'splitbrain check' replaces this file.\n\
-             directory = \"../..\"\n\n{}\n\
+            "# The test '{}': {}. 'splitbrain check' replaces this file.\n\n{}\n\
              [test]\n\
              time = \"{time_ms}ms\"\n\
-             longest-fault = \"1ms\"\n\
              settle = \"1ms\"\n\
              recovery = \"10s\"\n\
              long-polls = [\"GET large\"]\n\

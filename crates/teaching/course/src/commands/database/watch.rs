@@ -11,9 +11,8 @@ use splitbrain_term::{Interrupt, write_out};
 use super::check::Checker;
 use super::sources::Sources;
 use super::{Database, Milestone, Progress, failure};
+use crate::commands::keys::{CLEAR, Key, Keyboard};
 use crate::commands::say;
-use crate::commands::watch::CLEAR;
-use crate::commands::watch::keys::{Key, Keyboard};
 use crate::project::Files;
 
 /// How often the files are read.

@@ -71,6 +71,12 @@ pub(crate) fn starter(folder: &Folder) -> PathBuf {
     Path::new(".splitbrain/starters").join(file_name(folder.name))
 }
 
+/// A path as the user would type it in a shell.
+pub(crate) fn shell_word(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    shlex::try_quote(&text).map_or_else(|_| text.to_string(), String::from)
+}
+
 /// Writes a file, and makes the folders above it.
 pub(crate) fn write(file: &Path, content: impl AsRef<[u8]>) -> Result<()> {
     if let Some(parent) = file.parent() {

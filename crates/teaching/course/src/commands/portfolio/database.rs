@@ -26,7 +26,7 @@ use super::{Report, links};
 use crate::commands::database::{
     Benchmark, Checker, Database, Milestone, Progress, Sources, Standing, milestones,
 };
-use crate::commands::init::shell_word;
+use crate::commands::lab::paths::shell_word;
 use crate::commands::lab::{Lab, paths};
 use crate::commands::say;
 use bugs::FixedBug;

@@ -105,8 +105,7 @@ pub fn verify(options: &Verify) -> Result<u8> {
         shifts::verify(&folder, &claims.shifts, same, options.real.then_some(place), stop.flag())?;
     let mut tally = Tally { refuted, skipped, ..Tally::default() };
     let (refuted, outdated) = scaling::verify(&folder, &claims.designs, same)?;
-    tally.refuted += refuted;
-    tally.outdated = outdated;
+    (tally.refuted, tally.outdated) = (tally.refuted + refuted, outdated);
     // Neither designs nor shifts use the sandbox, so there is no need to build it for them.
     if claims.count() == claims.designs.len() + claims.shifts.len() {
         return conclude(options, &claims, same, tally);

@@ -2,8 +2,8 @@
 
 use crate::commands::analysis::{Analysis, DIRECTORY};
 use crate::commands::database::{Database, Progress};
-use crate::commands::init::shell_word;
 use crate::commands::lab::Lab;
+use crate::commands::lab::paths::shell_word;
 use crate::commands::shift::Shift;
 use crate::folder::Folder;
 use crate::learning_path::{Path, Stop};

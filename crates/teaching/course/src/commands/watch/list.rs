@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use splitbrain_report::Style;
 
-use super::keys::Size;
 use super::lines::{keys_of, strong};
+use crate::commands::keys::Size;
 use crate::commands::lab::Lab;
 use crate::commands::progress::overview;
 use crate::commands::wrap::{first_words, fold};

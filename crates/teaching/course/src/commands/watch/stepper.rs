@@ -17,8 +17,8 @@ use splitbrain_run_files::open::Kept;
 use splitbrain_sim::{Choice, Recorded};
 use splitbrain_term::text::{shown, source, width, wrapped};
 
-use super::keys::{Key, Size};
 use super::lines::{cut, keys_of, strong};
+use crate::commands::keys::{Key, Size};
 use crate::commands::wrap::{first_words, fold};
 
 /// The maximum number of events to step through.

@@ -11,10 +11,10 @@ use std::fmt::Write as _;
 use splitbrain_report::Style;
 use splitbrain_sim::Choice;
 
-use super::keys::{Key, Size};
 use super::lines::{keys_of, strong};
 use super::list::List;
 use super::stepper::Steps;
+use crate::commands::keys::{Key, Size};
 use crate::commands::lab::Lab;
 use crate::commands::wrap::fold;
 use crate::learning_path::Stop;

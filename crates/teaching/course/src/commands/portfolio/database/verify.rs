@@ -81,7 +81,7 @@ pub(crate) fn not_checked(claim: &DatabaseClaim) -> String {
          run:\n  splitbrain verify --real {}\n",
         shown(&claim.name, 40),
         plural(claim.milestones.len() as u64, "milestone"),
-        url.unwrap_or("ITS-DIRECTORY")
+        url.unwrap_or("DIRECTORY")
     )
 }
 

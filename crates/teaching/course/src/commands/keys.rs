@@ -5,6 +5,9 @@ use std::sync::mpsc::{Sender, channel};
 
 use console::Term;
 
+/// Clears the screen and the lines that have scrolled out of it.
+pub(crate) const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
+
 /// A key that was pressed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Key {
