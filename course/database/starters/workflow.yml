@@ -1,5 +1,5 @@
-# Repeats the milestones that have passed, and then searches for more bugs. Set the repository
-# variable SPLITBRAIN_URL to the Git repository that you installed splitbrain from.
+# Repeats the milestones that have passed, and then searches for more bugs. It needs the Git
+# repository that you installed splitbrain from: run 'splitbrain report --splitbrain-url URL'.
 name: faults
 on: [push, pull_request]
 permissions:

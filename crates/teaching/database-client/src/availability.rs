@@ -10,6 +10,8 @@ use crate::visitor::LOAD_WRITES;
 const OUTAGE_MAX_MS: u64 = 5_500;
 /// The time that the clients of a load test get for their writes.
 const LOAD_MAX_MS: u64 = 12_000;
+/// A cluster has faults during its load, but must store more than the disk limit.
+const CLUSTER_WRITES_MIN: usize = 130;
 
 /// Fails if every server was still failing long after the last successful write.
 ///
@@ -36,15 +38,15 @@ pub(crate) fn check(history: &[Completed], servers: usize) -> Result {
 }
 
 /// Fails if the load took too long, because the limits would then not have been tested.
-pub(crate) fn check_throughput(history: &[Completed]) -> Result {
+pub(crate) fn check_throughput(history: &[Completed], servers: usize) -> Result {
     let begin = history.iter().map(|it| it.sent_ms).min().ok_or("the clients sent nothing")?;
     let end = history.iter().map(|it| it.ended_ms).max().unwrap_or(begin);
 
-    let (writes, wanted) = (history.iter().filter(|it| it.is_ok && it.is_write), 3 * LOAD_WRITES);
-    match writes.count() {
+    let wanted = if servers == 1 { 3 * LOAD_WRITES } else { CLUSTER_WRITES_MIN };
+    match history.iter().filter(|it| it.is_ok && it.is_load).count() {
         count if count < wanted && end - begin >= LOAD_MAX_MS => {
             let time = seconds(end - begin);
-            Err(format!("only {count} of {wanted} writes succeeded in {time}").into())
+            Err(format!("only {count} of {wanted} large writes succeeded in {time}").into())
         }
         _ => Ok(()),
     }
@@ -59,7 +61,7 @@ mod tests {
     use super::*;
 
     fn write(server: usize, sent_ms: u64, is_ok: bool) -> Completed {
-        Completed { is_ok, is_write: true, server, sent_ms, ended_ms: sent_ms + 1 }
+        Completed { is_ok, is_write: true, is_load: false, server, sent_ms, ended_ms: sent_ms + 1 }
     }
 
     #[test]
@@ -71,6 +73,17 @@ mod tests {
         history.push(write(2, 6_500, false));
         let error = check(&history, 3).unwrap_err().to_string();
         assert!(error.starts_with("no write succeeded for 7.0s"), "{error}");
+    }
+
+    #[test]
+    fn small_writes_are_no_load() {
+        let mut history = Vec::from_iter((0..200).map(|nth| write(0, nth * 100, true)));
+        assert!(check_throughput(&history, 3).is_err());
+
+        for write in &mut history {
+            write.is_load = true;
+        }
+        assert!(check_throughput(&history, 3).is_ok());
     }
 
     #[test]

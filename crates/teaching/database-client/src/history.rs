@@ -3,6 +3,7 @@
 use std::io;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+pub(crate) const LOAD_KEYS: &[&str] = &["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
 const FINISHED: &str = "the script has finished";
 
 /// How an operation has ended.
@@ -25,6 +26,8 @@ pub(crate) struct Operation<'a> {
 pub(crate) struct Completed {
     pub(crate) is_ok: bool,
     pub(crate) is_write: bool,
+    /// Whether it sets one of the keys that get the large values.
+    pub(crate) is_load: bool,
     pub(crate) server: usize,
     pub(crate) sent_ms: u64,
     pub(crate) ended_ms: u64,
@@ -83,6 +86,7 @@ fn parse(line: &str) -> Option<Completed> {
     Some(Completed {
         is_ok: field("type")? == "\"ok\"",
         is_write: field("f")? != "\"get\"",
+        is_load: field("f")? == "\"put\"" && LOAD_KEYS.contains(&field("key")?.trim_matches('"')),
         server: field("server")?.parse().ok()?,
         sent_ms: field("sent")?.parse().ok()?,
         ended_ms: field("ended")?.parse().ok()?,

@@ -68,7 +68,9 @@ fn run(arguments: &[&str]) -> Result {
         ["check-limits", servers] => meter::check(servers.parse()?),
         ["check-available", servers] => availability::check(&history::read()?, servers.parse()?),
         ["check-finished", _] => history::check_finished(),
-        ["check-throughput", _] => availability::check_throughput(&history::read()?),
+        ["check-throughput", servers] => {
+            availability::check_throughput(&history::read()?, servers.parse()?)
+        }
         ["benchmark", protocol, servers @ ..] => benchmark::measure(protocol, addresses(servers)?),
         ["benchmark-wait", protocol, servers @ ..] => {
             benchmark::wait_for_write(protocol, &addresses(servers)?)

@@ -17,15 +17,17 @@ pub(crate) fn padded(name: &str, length: usize) -> Vec<u8> {
 
     let mut value = format!("{name}/{length}/").into_bytes();
     let seed = name.bytes().fold(0, |seed: u64, byte| seed.wrapping_mul(31) ^ u64::from(byte));
-    let mut random = Random(seed);
+    let (mut random, length) = (Random(seed), length.max(value.len()));
 
     // Reports are easier to read with dots, but a large value must not compress well.
     if length <= DOTS_MAX {
-        value.resize(length.max(value.len()), b'.');
+        value.resize(length, b'.');
     }
     while value.len() < length {
         value.extend((random.next() & 0x3F3F_3F3F_3F3F_3F3F).to_le_bytes().map(|bits| b'0' + bits));
     }
+
+    value.truncate(length);
     value
 }
 
@@ -55,6 +57,9 @@ mod tests {
         let value = padded("ann-7", 700);
         assert_eq!(name_of(&value), "ann-7");
         assert_eq!(name_of(b"ann-7"), "ann-7");
+
+        // The briefs promise that no value is longer.
+        assert_eq!(padded("ann-7", 100_000).len(), 100_000);
 
         let mut flipped = value.clone();
         flipped[300] ^= 1;

@@ -10,6 +10,7 @@ use std::net::SocketAddr;
 use std::thread::sleep;
 use std::time::Duration;
 
+use crate::history::LOAD_KEYS;
 use crate::random::Random;
 use crate::session::{Failure, Session};
 
@@ -17,7 +18,6 @@ const TIMEOUT: Duration = Duration::from_millis(700);
 pub(crate) const NAMES: [&str; 4] = ["ann", "bob", "cat", "dan"];
 const COUNTER: &str = "count";
 const FEW_KEYS: &[&str] = &["x", "y"];
-const MANY_KEYS: &[&str] = &["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
 /// How many of its own latest keys a visitor rereads, besides the first.
 const OWN_KEYS: usize = 4;
 /// The simulator also holds each request until the next multiple of 50 ms, so that they overlap.
@@ -170,7 +170,7 @@ impl Visitor {
     }
 
     fn shared_keys(&self) -> &'static [&'static str] {
-        if self.workload == Workload::Load { MANY_KEYS } else { FEW_KEYS }
+        if self.workload == Workload::Load { LOAD_KEYS } else { FEW_KEYS }
     }
 
     fn shared_key(&mut self) -> &'static str {

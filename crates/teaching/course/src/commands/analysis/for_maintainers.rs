@@ -93,7 +93,16 @@ fn save_draft(directory: &Path, text: &str) -> Result<&'static str> {
     let current = fs::read(drafts.join(DRAFT)).ok();
 
     if current.is_some() && current != fs::read(&unedited).ok() {
-        paths::write(&drafts.join(NEW_DRAFT), text)?;
+        // The learner may have worked on that one too.
+        let new_draft = drafts.join(NEW_DRAFT);
+        if fs::read_to_string(&new_draft).is_ok_and(|old| old != text) {
+            let mut names =
+                (1..u32::MAX).map(|number| drafts.join(format!("issue.old-{number}.md")));
+            let unused = names.find(|name| !name.exists());
+            fs::rename(&new_draft, unused.expect("there are more names than files"))?;
+        }
+
+        paths::write(&new_draft, text)?;
         return Ok(NEW_DRAFT);
     }
 

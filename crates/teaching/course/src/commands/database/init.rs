@@ -69,8 +69,11 @@ pub(super) fn write_briefs(database: &Database) -> Result<()> {
         let Some(name) = path.strip_prefix("course/database/briefs/") else { continue };
 
         let file = database.root.join(BRIEFS).join(name);
-        if fs::read_to_string(&file).ok().as_deref() != Some(text) {
-            paths::replace(&file, text)?;
+        let text = format!("{text}\n{}\n", paths::OUR_TEXT);
+
+        let is_outdated = |old: String| old != text && old.trim_end().ends_with(paths::OUR_TEXT);
+        if !file.exists() || fs::read_to_string(&file).is_ok_and(is_outdated) {
+            paths::replace(&file, &text)?;
         }
     }
 

@@ -21,6 +21,9 @@ use crate::milestones::Test;
 /// The most runs for shrinking. The scenarios are short already, and the learner waits.
 pub(super) const SHRINK_RUNS: u32 = 6;
 
+/// Where `sim` leaves the output of a program that fails to start.
+const STARTUP_LOGS: &str = ".splitbrain/logs";
+
 const NO_SIMULATION: &str = "The guided store works without it: run 'splitbrain watch store' in \
                              your lab.";
 
@@ -103,6 +106,8 @@ impl Simulation<'_> {
             }
         };
 
+        let logs = self.database.root.join(STARTUP_LOGS);
+        _ = std::fs::remove_dir_all(&logs);
         let ended = process::run(command, self.stop, Patience::default(), Lines { out, errors })?;
         ensure!(ended.status.is_some(), "interrupted");
 
@@ -111,6 +116,11 @@ impl Simulation<'_> {
         if verdict.simulation == Some(false) {
             bail!("{}\n{NO_SIMULATION}", report.trim_start_matches("error: ").trim_end());
         }
+
+        // Without a verdict, the learner's code is only to blame if it has been started.
+        let error = report.trim_start_matches("error: ").trim_end();
+        ensure!(!verdict.validity.is_empty() || logs.exists(), "failed to run the test: {error}");
+
         Ok(Outcome { verdict, report })
     }
 }

@@ -106,7 +106,7 @@ impl Watch<'_> {
             match key.and_then(Key::letter) {
                 Some('n') if has_passed => return Ok(Some(Event::NextMilestone)),
                 Some('h') if !has_passed => {
-                    say(&format!("\n{}", failure::next_hint(self.database)?))?
+                    say(&format!("\n{}", failure::next_hint(self.database)?))?;
                 }
                 _ => {}
             }

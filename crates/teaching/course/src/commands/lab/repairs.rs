@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::show::title;
 use splitbrain_core::SharedSort;
 use splitbrain_run_files::open::Kept;
-use splitbrain_search::grade::{Graded, Medal, Standing};
+use splitbrain_search::grade::{Clusters, Graded, Medal, Standing};
 
 use super::shop_instructions::NO_FAILURE;
 use super::snapshot::{Snapshot, Version};
@@ -138,7 +138,7 @@ impl Repair {
             return words.into();
         }
 
-        let mut limits = folder.exercise.all_clusters().flat_map(|it| it.all_limits());
+        let mut limits = folder.exercise.all_clusters().flat_map(Clusters::all_limits);
         match limits.find(|limit| limit.name == finding) {
             Some(limit) => format!("it missed the target: {}", limit.in_words(&limit.bounds())),
             None if self.sentence.is_empty() => "a test failed".into(),
@@ -454,7 +454,7 @@ mod tests {
             let settings = &folder.settings;
             assert!(settings.checks.keys().eq(settings.symptoms.keys()), "{}", folder.name);
 
-            let limits = folder.exercise.all_clusters().flat_map(|it| it.all_limits());
+            let limits = folder.exercise.all_clusters().flat_map(Clusters::all_limits);
             for name in settings.checks.keys().chain(limits.map(|limit| &limit.name)) {
                 let repair = Repair { finding: name.clone(), ..example.clone() };
                 assert_ne!(repair.symptom(folder), vague.symptom(folder), "{name}");

@@ -27,6 +27,7 @@ use crate::commands::database::{
     Benchmark, Checker, Database, Milestone, Progress, Sources, Standing, milestones,
 };
 use crate::commands::lab::paths::shell_word;
+use crate::commands::lab::trust::Consent;
 use crate::commands::lab::{Lab, paths};
 use crate::commands::say;
 use bugs::FixedBug;
@@ -121,6 +122,8 @@ impl Showcase {
         let too_early = format!("it has to pass the milestone {DISK} first");
         ensure!(Progress::load(database)?.passed.contains_key(DISK), "{too_early}");
 
+        // The lab may be someone else's, and name any directory.
+        database.approve(Consent::default())?;
         let mut showcase = Self::retest(database, stop)?;
         ensure!(showcase.claim.has(DISK), "{too_early}");
 

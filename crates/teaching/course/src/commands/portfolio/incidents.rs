@@ -201,6 +201,6 @@ mod tests {
     fn headings_are_demoted_and_empty_sections_are_dropped() {
         let note = "## Impact\n\n\n## Cause\n\n```\n# a comment\n```\n\nFix\n---\nRetry.";
         let expected = "#### Cause\n\n```\n# a comment\n```\n\n#### Fix\n\nRetry.";
-        assert_eq!(with_minor_headings(note), expected);
+        assert_eq!(with_minor_headings(note, "####"), expected);
     }
 }

@@ -255,7 +255,7 @@ fn call(name: &str, nth: &Value) -> Option<String> {
 }
 
 fn seconds(milliseconds: &Value) -> f64 {
-    milliseconds.as_f64().unwrap_or_default() / 1000.0
+    std::time::Duration::from_millis(milliseconds.as_u64().unwrap_or_default()).as_secs_f64()
 }
 
 /// An entry of a dictionary, on several lines if it doesn't fit on one.

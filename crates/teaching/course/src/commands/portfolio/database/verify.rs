@@ -55,13 +55,16 @@ pub(crate) fn verify(root: &Path, may_run: bool, stop: &AtomicBool) -> Result<Ve
     write_err(UNCONFINED)?;
     let checker = Checker::new(&copy, stop, false);
     let mut results = Vec::new();
-    for milestone in claimed {
+    for milestone in &claimed {
         results.push(match checker.test(&[milestone])? {
             0 => Validity::Valid,
             INCONCLUSIVE => Validity::Unknown,
+            // The reader may be offline, or have an older compiler.
+            splitbrain_runner::COULD_NOT_RUN => break,
             _ => Validity::Invalid,
         });
     }
+    results.resize(claimed.len(), Validity::Unknown);
 
     if claim.splitbrain != env!("CARGO_PKG_VERSION") {
         write_out(&format!(
