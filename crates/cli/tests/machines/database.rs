@@ -72,6 +72,11 @@ fn a_learner_fixes_their_way_to_the_third_milestone() {
     check(repository, "replay", 1, &["they were never synced"]);
     check(repository, "hint", 0, &["Hint 1 of 3"]);
 
+    // A power cut spares the files outside the data directory, which must not earn a pass.
+    replace(repository, "src/log.rs", "directory.join(\"log\")", "Path::new(\"log\")");
+    check(repository, "check", 2, &["could not lose the writes of db"]);
+    replace(repository, "src/log.rs", "Path::new(\"log\")", "directory.join(\"log\")");
+
     replace(repository, "src/log.rs", "self.file.flush()", file_sync);
     check(repository, "check", 1, &["the creation of log was undone", "created at src/log.rs:"]);
 

@@ -7,6 +7,8 @@ use crate::random::Random;
 
 const SEPARATOR: u8 = b'/';
 const NAME_MAX: usize = 24;
+/// What a text format has to escape.
+const AWKWARD: &[u8] = b" a\t\"b\",c=\\n\r\n\xff\0 ";
 const DOTS_MAX: usize = 1_000;
 
 /// Returns `name`, extended to at least `length` bytes.
@@ -17,7 +19,7 @@ pub(crate) fn padded(name: &str, length: usize) -> Vec<u8> {
 
     let mut value = format!("{name}/{length}/").into_bytes();
     let seed = name.bytes().fold(0, |seed: u64, byte| seed.wrapping_mul(31) ^ u64::from(byte));
-    let (mut random, length) = (Random(seed), length.max(value.len()));
+    let (mut random, length) = (Random(seed), length.max(value.len() + AWKWARD.len()));
 
     // Reports are easier to read with dots, but a large value must not compress well.
     if length <= DOTS_MAX {
@@ -27,7 +29,9 @@ pub(crate) fn padded(name: &str, length: usize) -> Vec<u8> {
         value.extend((random.next() & 0x3F3F_3F3F_3F3F_3F3F).to_le_bytes().map(|bits| b'0' + bits));
     }
 
-    value.truncate(length);
+    // These come last, where reports cut the value off.
+    value.truncate(length - AWKWARD.len());
+    value.extend(AWKWARD);
     value
 }
 

@@ -31,6 +31,8 @@ pub(crate) enum Workload {
     Short,
     /// Values that are longer than a disk sector, so that a power cut can tear them.
     Long,
+    /// Short values that are deleted again at once.
+    Deletes,
     /// Large values as fast as possible, and then short ones.
     Load,
 }
@@ -59,6 +61,7 @@ impl Workload {
         match name {
             "short" => Some(Self::Short),
             "long" => Some(Self::Long),
+            "deletes" => Some(Self::Deletes),
             "load" => Some(Self::Load),
             _ => None,
         }
@@ -119,6 +122,12 @@ impl Visitor {
     fn work(&mut self, server: usize) -> Result<(), Failure> {
         let (key, name, length) = (self.shared_key(), self.new_name(), self.value_length());
         let session = &mut self.servers[server].session;
+
+        if self.workload == Workload::Deletes {
+            session.get(key)?;
+            session.set(key, &name, length)?;
+            return session.delete(key);
+        }
 
         match self.random.below(10) {
             0..2 => session.get(key),

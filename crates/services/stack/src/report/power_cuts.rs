@@ -203,7 +203,7 @@ impl<'a> Loss<'a> {
             Subject::Change(change) if change.action == Action::Create => (false, 0),
             Subject::Change(_) => (false, 2),
         };
-        (has_value, self.cut.at, rank)
+        (has_value, rank > 1, self.cut.at, rank)
     }
 
     /// For a file, the code that wrote the bytes in its preview.

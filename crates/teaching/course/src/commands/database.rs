@@ -61,6 +61,8 @@ impl Database {
     /// Lists the milestones.
     pub fn list(&self) -> Result<u8> {
         let progress = Progress::load(self)?;
+        init::write_briefs(self)?;
+
         say(&screens::overview(&progress, &sources::Sources::read(self)?.version()))?;
         Ok(0)
     }

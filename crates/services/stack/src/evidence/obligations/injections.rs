@@ -143,7 +143,10 @@ fn kept_writes(system: &System, result: &RunResult, fault: &Fault) -> Option<Str
     let [targets, _] = groups(system, fault);
     let has_kept = |host: &HostId| {
         let warning = Warning::WritesKept(system.hosts[*host].program, PowerCutLimit::OutsideDisk);
-        !system.program(*host).has_disk && result.warnings.contains_key(&warning)
+
+        // A file that asks for strict power cuts cannot have meant to spare some writes.
+        let may_spare_some = system.program(*host).has_disk && !system.needs_directory_syncs;
+        !may_spare_some && result.warnings.contains_key(&warning)
     };
     let host = targets.into_iter().find(has_kept).filter(|_| fault.kind == FaultKind::PowerCut)?;
 

@@ -69,7 +69,7 @@ impl Database {
         Checker::new(self, interrupt.flag(), is_json).run(&chosen)
     }
 
-    /// The first milestone that has never passed. After the last, those that need a new test.
+    /// The first milestone that is open. After the last, those that need a new test.
     pub(super) fn current_milestones(&self) -> Result<Vec<&'static Milestone>> {
         let progress = Progress::load(self)?;
         if let Some(next) = progress.next() {

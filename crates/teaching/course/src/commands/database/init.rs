@@ -105,6 +105,12 @@ fn create_package(root: &Path) -> Result<()> {
     let mut cargo = Command::new("cargo");
     cargo.args([if root.exists() { "init" } else { "new" }, "--bin", "--quiet"]).arg(root);
 
+    let name = root.file_name().unwrap_or_default().to_string_lossy();
+    cargo.arg(format!(
+        "--name={}",
+        name.replace(|it: char| !it.is_alphanumeric() && it != '_', "-")
+    ));
+
     let output = cargo.output().context("failed to start cargo; install Rust from rustup.rs")?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{}", errors.trim().trim_start_matches("error: "));

@@ -87,8 +87,9 @@ impl Database {
 
         let has_bug = !verdict.findings.is_empty();
         if has_bug {
-            say("\nThis run has found a bug. Explain it, and say how you would fix it.\n\n")?;
+            say("\nThis run has found a bug. Shrinking it takes a few seconds...\n\n")?;
             write_out(&simulate(SHRINK_RUNS)?.report)?;
+            say("\nExplain it, and say how you would fix it.\n")?;
         } else {
             say("\nThe checker found no wrong response.\n")?;
         }

@@ -16,6 +16,7 @@ const HEADER: &str = "# The milestones that have passed. 'splitbrain check' writ
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Progress {
+    #[serde(default)]
     format_version: u32,
     /// The last pass of each milestone, by its name.
     #[serde(default)]
@@ -46,15 +47,20 @@ impl Progress {
 
     pub(crate) fn load(database: &Database) -> Result<Self> {
         let file = database.root.join(FILE);
-        let progress: Self = toml::from_str(&splitbrain_runner::read_text(&file)?)
-            .with_context(|| format!("failed to parse {}", file.display()))?;
+        let progress: Self =
+            toml::from_str(&splitbrain_runner::read_text(&file)?).with_context(|| {
+                format!(
+                    "failed to parse {}; restore it from Git, or empty it to start over",
+                    file.display()
+                )
+            })?;
 
         ensure!(
             progress.format_version <= FORMAT_VERSION,
             "{} was written by a newer version of splitbrain; upgrade to use it",
             file.display()
         );
-        Ok(progress)
+        Ok(Self { format_version: FORMAT_VERSION, ..progress })
     }
 
     pub(super) fn save(&self, database: &Database) -> Result<()> {
@@ -66,14 +72,15 @@ impl Progress {
     pub(crate) fn standing(&self, milestone: &Milestone, version: &str) -> Standing {
         match self.passed.get(&milestone.name) {
             None => Standing::Open,
+            Some(pass) if pass.code.is_empty() => Standing::Open,
             Some(pass) if pass.code == version => Standing::Passes,
             Some(_) => Standing::PassedEarlier,
         }
     }
 
-    /// The first milestone that has never passed.
+    /// The first milestone that has never passed, or has failed since.
     pub(crate) fn next(&self) -> Option<&'static Milestone> {
-        milestones().iter().find(|milestone| !self.passed.contains_key(&milestone.name))
+        milestones().iter().find(|milestone| self.standing(milestone, "") == Standing::Open)
     }
 
     /// The milestones up to the furthest one that has passed, and at least the first.

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use splitbrain_term::terminal_rows;
 use splitbrain_term::text::plural;
 
 use super::init::BRIEFS;
@@ -12,6 +13,9 @@ use super::{Milestone, Progress, Standing, milestones};
 use crate::commands::page_columns;
 use crate::commands::wrap::fold;
 use crate::milestones::Test;
+
+/// The lines that follow a failure: where to get help, watch mode's keys, and the cursor.
+const FRAME_LINES: usize = 3;
 
 /// The list of milestones. `version` is that of the current code.
 pub(super) fn overview(progress: &Progress, version: &str) -> String {
@@ -59,7 +63,14 @@ pub(super) fn failed(milestone: &Milestone, test: &Test, outcome: &Outcome) -> S
     };
 
     let help = format!("For help, read {BRIEFS}/{} or run 'splitbrain hint'.", milestone.brief());
-    format!("{heading}\n{report}\n{help}\n")
+    let text = format!("{heading}\n{report}\n");
+
+    // The start of a long report scrolls out of the terminal.
+    let is_long = terminal_rows().is_some_and(|rows| text.lines().count() + FRAME_LINES > rows);
+    let finding = outcome.verdict.findings.first().filter(|_| is_long);
+    let reminder = finding.map(|it| fold(&format!("{mark} {}\n", it.sentence), page_columns()));
+
+    format!("{text}{}{help}\n", reminder.unwrap_or_default())
 }
 
 pub(super) fn milestone_passed(milestone: &Milestone, pass: &Pass) -> String {

@@ -40,11 +40,17 @@ impl Test {
              settle = \"1ms\"\n\
              recovery = \"10s\"\n\
              long-polls = [\"GET large\"]\n\
-             directory-syncs = true\n",
+             directory-syncs = {}\n",
             self.name,
             self.about,
-            programs(self)
+            programs(self),
+            // This also rules out files outside the data directory, where the meter has its own.
+            !self.is_metered()
         )
+    }
+
+    fn is_metered(&self) -> bool {
+        self.checks.iter().any(|check| check == "limits")
     }
 
     /// Each scenario in each of its orders.
@@ -63,7 +69,7 @@ fn programs(test: &Test) -> String {
         _ = write!(server, " \\\n  {PEER_OPTIONS}");
         addresses = "{db-1.address} {db-2.address} {db-3.address}";
     }
-    if test.checks.iter().any(|check| check == "limits") {
+    if test.is_metered() {
         server = format!("{CLIENT} meter {{id}} {{data}} {server}");
     }
 

@@ -208,7 +208,7 @@ impl Snapshot {
             }
             if let Some(bytes) = self.read(&file, self.room()) {
                 self.files.insert(file.clone(), bytes);
-                open.extend(self.included(&file));
+                open.extend(included(&self.package, &file, self.text(&file)));
             } else {
                 if self.about(&file).is_some_and(|it| it.is_file() && it.len() > self.room()) {
                     self.excess = Some(file.clone());
@@ -216,23 +216,6 @@ impl Snapshot {
                 self.missing.insert(file);
             }
         }
-    }
-
-    /// The files that a file names. A build script may read any file whose name it has.
-    fn included(&self, file: &Path) -> Vec<PathBuf> {
-        let (text, folder) =
-            (if is_rust(file) { self.text(file) } else { "" }, file.with_file_name(""));
-        let is_script = file == self.package.join("build.rs");
-        let pieces: Vec<&str> = [""].into_iter().chain(text.split('"')).collect();
-        let named = pieces.windows(3).filter_map(|three| {
-            let before = three[1].trim_end_matches(['r', '#']).trim_end();
-            if three[0] == "CARGO_MANIFEST_DIR" {
-                return inside(&self.package, three[2].strip_prefix('/')?);
-            }
-            let is_name = is_script || INCLUDES.iter().any(|it| before.ends_with(it));
-            is_name.then(|| inside(&folder, three[2]))?
-        });
-        named.collect()
     }
 
     /// The code and the manifests below a folder, except hidden ones and what cargo has built;
@@ -318,6 +301,22 @@ fn inside(folder: &Path, name: &str) -> Option<PathBuf> {
         }
     }
     Some(path)
+}
+
+/// The files that a file with this text names. A build script may read any file whose name it has.
+pub(crate) fn included(package: &Path, file: &Path, text: &str) -> Vec<PathBuf> {
+    let (text, folder) = (if is_rust(file) { text } else { "" }, file.with_file_name(""));
+    let is_script = file == package.join("build.rs");
+    let pieces: Vec<&str> = [""].into_iter().chain(text.split('"')).collect();
+    let named = pieces.windows(3).filter_map(|three| {
+        let before = three[1].trim_end_matches(['r', '#']).trim_end();
+        if three[0] == "CARGO_MANIFEST_DIR" {
+            return inside(package, three[2].strip_prefix('/')?);
+        }
+        let is_name = is_script || INCLUDES.iter().any(|it| before.ends_with(it));
+        is_name.then(|| inside(&folder, three[2]))?
+    });
+    named.collect()
 }
 
 #[cfg(test)]

@@ -12,6 +12,8 @@ use crate::project::STORE;
 use crate::shop::SHOP;
 use crate::tracks::Track;
 
+const MOVED_DATABASE: &str = "splitbrain init --database DIR (yours has moved)";
+
 /// The order in which a learner goes through the course.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Route {
@@ -107,6 +109,7 @@ pub(crate) fn command(lab: &Lab, stop: Stop) -> String {
     match stop {
         Stop::Milestone(_) => match Database::of(lab).and(lab.state.database.as_ref()) {
             Some(directory) => format!("cd {} && splitbrain", shell_word(directory)),
+            None if lab.state.database.is_some() => MOVED_DATABASE.into(),
             None => "splitbrain init --database ../mydb".into(),
         },
         Stop::Lesson(folder) => format!("splitbrain watch {}", folder.name),
