@@ -180,7 +180,7 @@ fn a_fix_that_fakes_another_feature_fails() {
         let mut drill = Command::new(SPLITBRAIN);
         let (status, text) = told(drill.current_dir(&shift.directory).args(["check", "--drill=1"]));
 
-        let is_noticed = status == 1 && text.contains("[✗]  The rest of the shop");
+        let is_noticed = status == 1 && text.contains("[✗] The rest of the shop");
         assert!(is_noticed, "{}: {text}", wrong.display());
     }
 }

@@ -165,6 +165,9 @@ pub(super) fn highlight(designs: &[Design]) -> Option<Highlight> {
         .position(|design| design.is_complete() && !design.run.bad_days.is_empty())?;
     let run = &designs[position].run;
     let survived = run.bad_days.iter().filter(|day| day.failure.is_none()).count();
+    let results = run.claim.bad_days.iter().map(|[day, result]| format!("{day}: {result}."));
+    let results = Vec::from_iter(results);
+
     Some(Highlight {
         title: format!("A system design: {}", run.title),
         claim: format!(
@@ -177,7 +180,7 @@ pub(super) fn highlight(designs: &[Design]) -> Option<Highlight> {
             plural(run.bad_days.len() as u64, "bad day")
         ),
         picture: chart_file(position),
-        description: "Requests served on time, on each bad day".into(),
+        description: results.join(" "),
         quote: None,
         section: HEADING.into(),
     })
