@@ -229,7 +229,7 @@ fn a_shift_that_cannot_start_says_why_and_is_not_an_attempt() {
 fn the_answer_sheet_does_not_write_through_a_link() {
     let lab = &new_lab("link");
     sh(lab, "echo '{}' > notes; mkdir shifts; ln -s ../notes shifts/history.json");
-    check(lab, "hint shift --seed 1 --answers", 0, &["The lasting fix"]);
+    check(lab, "hint shift --seed 1 --answers", 3, &["is a symlink"]);
     assert_eq!(read(lab.join("notes")), "{}\n");
 }
 
