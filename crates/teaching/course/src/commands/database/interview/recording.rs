@@ -13,6 +13,9 @@ use crate::commands::page_columns;
 
 /// The time that one column of the chart stands for.
 const COLUMN_MS: u64 = 100;
+/// How long a client waits before it gives up. The file doesn't say when it began to connect.
+const TIMEOUT_MS: u64 = 700;
+const NO_RESPONSE: &str = "no response";
 const LINES_MAX: usize = 6;
 
 /// A part of `calls.json`.
@@ -29,9 +32,8 @@ struct Call {
     from: String,
     to: String,
     request: String,
+    response: String,
     succeeded: bool,
-    served: bool,
-    start_us: u64,
     end_us: u64,
 }
 
@@ -120,9 +122,9 @@ impl Recording {
             '█'
         } else if ended().any(|call| call.succeeded) {
             '▄'
-        } else if ended().any(Call::has_failed_at_once) {
+        } else if ended().any(|call| call.response != NO_RESPONSE) {
             'x'
-        } else if own().any(|call| call.start_us / 1_000 < column.end && call.end_ms() >= time) {
+        } else if own().any(|call| call.was_waiting_at(time)) {
             '·'
         } else {
             ' '
@@ -136,9 +138,8 @@ impl Call {
         self.succeeded && ["SET ", "DEL ", "INCR "].iter().any(|it| self.request.starts_with(it))
     }
 
-    /// Whether it got an error, or its connection was refused.
-    const fn has_failed_at_once(&self) -> bool {
-        self.served || self.end_us.saturating_sub(self.start_us) < COLUMN_MS * 1_000
+    fn was_waiting_at(&self, time: u64) -> bool {
+        self.response == NO_RESPONSE && (time..time + TIMEOUT_MS).contains(&self.end_ms())
     }
 
     const fn end_ms(&self) -> u64 {
@@ -160,21 +161,20 @@ mod tests {
 
     #[test]
     fn the_chart_and_the_figures_only_count_writes_that_succeeded() {
-        let call = |request: &str, succeeded, served, [start, end]: [u64; 2]| Call {
+        let call = |request: &str, response: &str, end_ms: u64| Call {
             from: "client-1".into(),
             to: "db".into(),
             request: request.into(),
-            succeeded,
-            served,
-            start_us: start * 1_000,
-            end_us: end * 1_000,
+            response: response.into(),
+            succeeded: response == "OK",
+            end_us: end_ms * 1_000,
         };
         let calls = vec![
-            call("SET x 1", true, true, [10, 50]),
-            call("GET x", true, true, [110, 150]),
-            call("SET x 2", false, true, [210, 250]),
-            call("SET x 3", false, false, [310, 450]),
-            call("INCR count", true, true, [610, 650]),
+            call("SET x 1", "OK", 50),
+            call("GET x", "OK", 150),
+            call("SET x 2", "TRYAGAIN", 250),
+            call("SET x 3", NO_RESPONSE, 450),
+            call("INCR count", "OK", 650),
         ];
         let recording = Recording { calls, logs: Vec::new(), servers: vec!["db".into()] };
 
