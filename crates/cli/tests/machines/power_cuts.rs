@@ -127,9 +127,9 @@ fn a_kill_can_wait_for_the_moment_between_two_changes() {
     let here = project("power-cut-moment", "./store in-place");
 
     // The file is only empty between two calls, with no time between them.
-    check(&here, "sim system.toml --inject at=0.3 for=0.3 crash db", 0, &[]);
-    check(&here, "sim system.toml --inject at=0.3 for=0.3 on=ack crash db", 0, &[]);
-    fail(&here, "--inject at=0.3 for=0.3 on=replace crash db", &["the last record is complete"]);
+    check(&here, "sim system.toml --inject at=0.3 for=0.7 crash db", 0, &[]);
+    check(&here, "sim system.toml --inject at=0.3 for=0.7 on=ack crash db", 0, &[]);
+    fail(&here, "--inject at=0.3 for=0.7 on=replace crash db", &["the last record is complete"]);
     check(&here, "replay", 1, &["the last record is complete"]);
 }
 
