@@ -2,10 +2,11 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use super::folder;
 use super::shops::{sh, share_target};
 use super::stack::{ROOT, check, read, write};
+use super::{SPLITBRAIN, folder, told};
 
 const FIRST_STEPS: &str = "first-steps";
 const SOLUTIONS: [&str; 2] = ["ledger", "relay"];
@@ -100,6 +101,7 @@ fn a_learner_fixes_their_way_to_the_third_milestone() {
 }
 
 /// CI has a job for each milestone, and names it in this variable.
+#[expect(clippy::disallowed_methods, reason = "it only selects what to test")]
 fn chosen_milestone() -> String {
     std::env::var("SPLITBRAIN_BUGS").expect("SPLITBRAIN_BUGS names a milestone")
 }
@@ -130,8 +132,11 @@ fn each_milestone_passes_the_solutions_and_catches_its_mistakes() {
             repository,
             &format!("patch -p1 < '{}'; rm -f .splitbrain/failures.json", patch.display()),
         );
-        println!("{}", patch.display());
-        check(repository, &format!("check {milestone}"), 1, &[&format!("✗ {}:", header("test: "))]);
+
+        let mut command = Command::new(SPLITBRAIN);
+        let (status, report) = told(command.current_dir(repository).args(["check", &milestone]));
+        let is_caught = status == 1 && report.contains(&format!("✗ {}:", header("test: ")));
+        assert!(is_caught, "{}: {report}", patch.display());
         caught += 1;
     }
 

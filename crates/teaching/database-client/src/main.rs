@@ -63,7 +63,7 @@ fn run(arguments: &[&str]) -> Result {
         ["protocol", server] => protocol::test(server.parse()?).map(|()| history::finish()),
         ["count", server] => protocol::count(server.parse()?),
         ["never-read", server] => rude::never_read(server.parse()?).map(|()| history::finish()),
-        ["flood", servers @ ..] => rude::flood(&addresses(servers)?),
+        ["flood", servers @ ..] => addresses(servers).map(|servers| rude::flood(&servers)),
         ["meter", name, data, command @ ..] => meter::run(name, data.as_ref(), command),
         ["check-limits", servers] => meter::check(servers.parse()?),
         ["check-available", servers] => availability::check(&history::read()?, servers.parse()?),

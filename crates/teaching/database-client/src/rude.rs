@@ -36,7 +36,7 @@ pub(crate) fn never_read(server: SocketAddr) -> Result {
 /// Keeps writing to a server that works. Once that stops responding, it sends all that it can.
 ///
 /// This runs as a machine, because the simulator slows down the requests of clients.
-pub(crate) fn flood(servers: &[SocketAddr]) -> Result {
+pub(crate) fn flood(servers: &[SocketAddr]) {
     let command = encode(&[b"SET", KEY, &values::padded("large", VALUE_LENGTH)]);
 
     for &server in servers.iter().cycle() {
@@ -48,8 +48,6 @@ pub(crate) fn flood(servers: &[SocketAddr]) -> Result {
             sleep(PATIENCE);
         }
     }
-
-    Ok(())
 }
 
 fn works_and_then_stalls(connection: &mut Connection) -> bool {
