@@ -34,7 +34,7 @@ pub(crate) use check::Checker;
 pub use init::init_database;
 pub(crate) use journal::{Bug, DIFF, REPORT};
 pub(crate) use progress::{Progress, Standing};
-pub(crate) use sources::Sources;
+pub(crate) use sources::{Sources, ignored_paths};
 
 /// A repository in which `splitbrain init --database` has run.
 #[derive(Clone, Debug)]

@@ -52,7 +52,7 @@ impl Bug {
     ) -> Result<Option<Self>> {
         let Some((finding, sentence)) = failure.finding else { return Ok(None) };
         let (change, changed_lines) =
-            diff::of_files(&failure.code.handwritten(), &code.clone().handwritten());
+            diff::of_files(&failure.code.publishable(), &code.clone().publishable());
         if !(1..=CHANGED_LINES_MAX).contains(&changed_lines) {
             return Ok(None);
         }

@@ -61,7 +61,7 @@ impl Database {
 impl Watch<'_> {
     /// After the last milestone, it tests those that haven't passed with the current code.
     fn test_and_wait(&mut self, milestone: Option<&'static Milestone>) -> Result<Event> {
-        self.seen = Sources::read(self.database)?.handwritten();
+        self.seen = Sources::on_disk(self.database)?.handwritten();
         write_out(if self.keyboard.is_some() { CLEAR } else { "\n" })?;
 
         let chosen = match milestone {
@@ -111,7 +111,7 @@ impl Watch<'_> {
                 _ => {}
             }
 
-            if Sources::read(self.database)?.handwritten() != self.seen {
+            if Sources::on_disk(self.database)?.handwritten() != self.seen {
                 return Ok(Some(Event::Saved));
             }
         }

@@ -14,7 +14,7 @@ use splitbrain_term::{write_err, write_out};
 use walkdir::{DirEntry, WalkDir};
 
 use super::saved::{DatabaseClaim, FILE, Saved};
-use crate::commands::database::{Checker, Database, Milestone, Sources};
+use crate::commands::database::{Checker, Database, Milestone, Sources, ignored_paths};
 use crate::commands::portfolio::repository::check_url;
 
 const INCONCLUSIVE: u8 = 2;
@@ -88,12 +88,14 @@ pub(crate) fn not_checked(claim: &DatabaseClaim) -> String {
     )
 }
 
-/// Copies the files that a build may need. It follows no symlink.
+/// Copies the files that a build may need and that a clone would have. It follows no symlink.
 fn copy(from: &Path, to: &Path) -> Result<Database> {
+    let ignored = Vec::from_iter(ignored_paths(from).iter().map(|path| from.join(path)));
     let is_needed = |entry: &DirEntry| {
         let is_named = |names: [&str; 3]| names.iter().any(|name| entry.file_name() == *name);
         let is_state = entry.depth() == 1 && is_named([".git", ".splitbrain", "target"]);
-        !is_state && !entry.path().join("CACHEDIR.TAG").exists()
+        let is_ignored = ignored.iter().any(|path| path == entry.path());
+        !is_state && !is_ignored && !entry.path().join("CACHEDIR.TAG").exists()
     };
 
     let mut bytes = 0;
