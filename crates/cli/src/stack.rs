@@ -16,7 +16,8 @@ use splitbrain_stack::{
     parse_injection, parse_scenarios,
 };
 use splitbrain_stack_init::{ClientOptions, ClientSource, Programs};
-use splitbrain_term::Interrupt;
+use splitbrain_stack_model::config;
+use splitbrain_term::{Interrupt, write_out};
 
 use crate::nodes::QUEUE;
 use crate::options::init::NewClient;
@@ -187,6 +188,20 @@ pub(crate) fn replay(
         delegate: &|file| OwnContainer::if_needed(file)?.map(|it| it.run(&job)).transpose(),
     };
     splitbrain_stack::replay(run, &options, Interrupt::on_signals()?.flag())
+}
+
+/// The course asks this before and after it runs an analysis outside the simulator.
+pub(crate) fn inspect(file: &Path, redact: Option<&Path>) -> Result<u8> {
+    let system = config::read(file)?;
+
+    if let Some(output) = redact {
+        let mut text = splitbrain_runner::read_text(output)?;
+        system.secrets.hide(&mut text);
+        write_out(&text)?;
+    } else {
+        config::ensure_no_outside_servers(&system)?;
+    }
+    Ok(0)
 }
 
 fn run_campaign(asked: &Campaign) -> Result<u8> {

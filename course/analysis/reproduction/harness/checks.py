@@ -48,14 +48,19 @@ async def check_once(check: Table, programs: Programs, clients: Clients) -> str 
 
 
 def once_problem(operations: list[Operation], effects: Counter[str], is_exact: bool) -> str | None:
+    # A client may retry a request as a new operation with the same ID.
+    outcomes_by_id: dict[str, set[str]] = {}
     for operation in operations:
-        count = effects[str(operation.value)]
-        if operation.outcome == "ok" and count == 0:
-            return f"{operation.value} was acknowledged, but never took effect"
-        if operation.outcome == "fail" and count > 0:
-            return f"{operation.value} was rejected, but took effect"
+        outcomes_by_id.setdefault(str(operation.value), set()).add(operation.outcome)
+
+    for request_id, outcomes in outcomes_by_id.items():
+        count = effects[request_id]
+        if "ok" in outcomes and count == 0:
+            return f"{request_id} was acknowledged, but never took effect"
+        if outcomes == {"fail"} and count > 0:
+            return f"{request_id} was rejected, but took effect"
         if is_exact and count > 1:
-            return f"{operation.value} took effect {count} times"
+            return f"{request_id} took effect {count} times"
     return None
 
 

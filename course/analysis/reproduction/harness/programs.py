@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import glob
 import os
+import random
 import re
 import shlex
 import shutil
@@ -34,12 +35,13 @@ class Instance:
         self.data = Path(tempfile.mkdtemp(dir=programs.directory))
         self.process: asyncio.subprocess.Process | None = None
         self.is_down = self.is_paused = False
+        self.seed = random.getrandbits(31)
         with socket.create_server((HOST, 0)) as unused:
             self.port: int = unused.getsockname()[1]
 
     def expand(self, text: str, **values: str) -> str:
         """Replaces placeholders such as {db} and {db.port}."""
-        values.update(id=self.name, index=str(self.index), seed=str(self.port))
+        values.update(id=self.name, index=str(self.index), seed=str(self.seed))
         values.update(port=str(self.port), data=str(self.data))
 
         def replace(match: re.Match[str]) -> str:
@@ -75,6 +77,9 @@ class Instance:
         return str(self.settings["run"])
 
     async def start(self, **streams: Any) -> asyncio.subprocess.Process:
+        # A repeating client would otherwise send the same requests every time.
+        self.seed = random.getrandbits(31)
+
         postgres = sorted(glob.glob("/usr/lib/postgresql/*/bin"), reverse=True)
         variables = {**self.programs.env, **self.settings.get("env", {})}
         env = {"PATH": os.pathsep.join([os.environ["PATH"], *postgres]), "HOME": str(self.data)}

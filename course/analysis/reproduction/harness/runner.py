@@ -10,6 +10,7 @@ import sys
 import tempfile
 import time
 from dataclasses import dataclass, field, replace
+from enum import Enum, auto
 from pathlib import Path
 
 from .checks import check_with_retries
@@ -20,10 +21,17 @@ from .plan import CannotRun, Fault, Test
 from .programs import Programs
 from .waiting import START_SECONDS, wait_until
 
-NOT_REPRODUCED, REPRODUCED, COULD_NOT_RUN = 0, 10, 125
+NOT_REPRODUCED, REPRODUCED, INCONCLUSIVE, COULD_NOT_RUN = 0, 10, 11, 125
 ATTEMPTS = 4
 # A busy disk would stall the servers, like a fault that nobody has injected.
 IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+
+
+class Result(Enum):
+    PASSED = auto()
+    FAILED = auto()
+    # A fault waited for a call that never came.
+    NOT_TESTED = auto()
 
 
 @dataclass
@@ -38,7 +46,8 @@ class Attempt:
 def main(test: Test) -> None:
     parser = argparse.ArgumentParser(
         epilog=f"The exit code is {REPRODUCED} if the failure was reproduced, {NOT_REPRODUCED} "
-        f"if not, and {COULD_NOT_RUN} if the test could not run."
+        f"if not, {INCONCLUSIVE} if a control experiment was not tested, and {COULD_NOT_RUN} if "
+        "the test could not run."
     )
     parser.add_argument("--verbose", action="store_true", help="show the programs' output")
     parser.add_argument("--wait", type=float, default=60, help="the seconds allowed for recovery")
@@ -59,7 +68,8 @@ def main(test: Test) -> None:
 
 
 async def reproduce(test: Test, options: argparse.Namespace) -> tuple[int, str]:
-    if test.faults and await report("Without faults", Attempt(test, faults=[]), options):
+    fault_free = Attempt(test, faults=[])
+    if test.faults and await report("Without faults", fault_free, options) is Result.FAILED:
         return NOT_REPRODUCED, "Not reproduced: the test also fails without the faults."
 
     # Real timing differs from run to run, so each attempt aims at a later call.
@@ -68,7 +78,7 @@ async def reproduce(test: Test, options: argparse.Namespace) -> tuple[int, str]:
         attempts = [replace(attempts[0], request_limits=test.request_limits), *attempts[:-1]]
 
     for number, attempt in enumerate(attempts, 1):
-        if await report(f"Attempt {number}", attempt, options):
+        if await report(f"Attempt {number}", attempt, options) is Result.FAILED:
             break
     else:
         return NOT_REPRODUCED, f"Not reproduced in {ATTEMPTS} attempts."
@@ -79,14 +89,16 @@ async def reproduce(test: Test, options: argparse.Namespace) -> tuple[int, str]:
     if test.has_workaround:
         controls["With WORKAROUND=1"] = replace(attempt, env={"WORKAROUND": "1"})
 
-    for title, control in controls.items():
-        if await report(title, control, options):
-            return NOT_REPRODUCED, "Not reproduced: a run that should pass fails too."
+    results = [await report(title, control, options) for title, control in controls.items()]
+    if Result.FAILED in results:
+        return NOT_REPRODUCED, "Not reproduced: a run that should pass fails too."
+    if Result.NOT_TESTED in results:
+        return INCONCLUSIVE, "Inconclusive: the test failed, but a control was not tested."
     return REPRODUCED, "Reproduced."
 
 
-async def report(title: str, attempt: Attempt, options: argparse.Namespace) -> bool:
-    """Runs the test on fresh servers, prints the result, and returns whether it failed."""
+async def report(title: str, attempt: Attempt, options: argparse.Namespace) -> Result:
+    """Runs the test on fresh servers, and prints the result."""
     with tempfile.TemporaryDirectory(dir=IN_MEMORY) as directory:
         os.chmod(directory, 0o711)
         programs = Programs(attempt.test, attempt.env, directory, options.verbose)
@@ -96,14 +108,14 @@ async def report(title: str, attempt: Attempt, options: argparse.Namespace) -> b
             problem = await run(attempt, Injector(programs, network), options.wait)
         except MissedCall as error:
             print(f"{title}: not tested, because {error}", flush=True)
-            return False
+            return Result.NOT_TESTED
         finally:
             for connection in network.connections:
                 connection.cut()
             await programs.stop()
 
     print(f"{title}: {problem or 'passed'}", flush=True)
-    return problem is not None
+    return Result.PASSED if problem is None else Result.FAILED
 
 
 async def run(attempt: Attempt, injector: Injector, wait: float) -> str | None:

@@ -96,6 +96,52 @@ fn each_step_of_the_guided_analysis_has_the_result_that_its_text_describes() {
     check(lab, "verify --real clone", 0, &["4.5.1 fails with LIN-", "4.5.5 passes"]);
 }
 
+/// `inspect` only reads the file, so nothing connects to these addresses.
+#[test]
+fn a_fixed_address_rules_out_a_reproduction() {
+    let here = &folder("analysis-addresses");
+    let write_system = |env: &str, checks: &str| {
+        let programs = "machines.db = 'redis'\nmachines.app = 'serve {port}'\n\
+                        clients.client = 'visit {app}'";
+        write(here, "system.toml", &format!("{programs}\n[env]\n{env}\n[checks]\n{checks}"));
+    };
+
+    for (env, checks) in [
+        ("URL = 'redis://{db.host}:6379'", ""),
+        ("REDIS_HOST = '{db.host}'", ""),
+        ("PGHOST = 'db'", ""),
+        ("BROKER = 'host:9092'", ""),
+        ("URL = 'postgres://{db.user}@somehost/x'", ""),
+        ("URL = '{db}'", "stored.run = 'redis-cli -u redis://cache.example ping | grep PONG'"),
+    ] {
+        write_system(env, checks);
+        check(here, "inspect system.toml", 3, &["servers outside the test"]);
+    }
+
+    write_system("URL = '{db}'", "");
+    check(here, "inspect system.toml", 0, &[]);
+}
+
+#[test]
+fn the_output_of_a_reproduction_is_redacted() {
+    let here = &folder("analysis-secrets");
+    let system = "machines.app = 'serve {port}'\nclients.client = 'visit {app}'\n\
+                  env.API_TOKEN = 'k7Qz-made-up-93xW'";
+    write(here, "system.toml", system);
+    write(here, "output.txt", "Attempt 1: k7Qz-made-up-93xW was rejected");
+
+    let output = check(here, "inspect system.toml --redact output.txt", 0, &["was rejected"]);
+    assert!(!output.contains("k7Qz"), "{output}");
+}
+
+#[test]
+fn the_reproduction_claims_no_more_than_it_has_seen() {
+    let harness = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../course/analysis/reproduction");
+    let here = &folder("analysis-harness");
+    write(here, "tests.py", include_str!("analysis/harness_tests.py"));
+    sh(here, &format!("PYTHONPATH='{}' python3 -B tests.py", harness.display()));
+}
+
 #[test]
 fn a_passing_analysis_must_catch_a_planted_bug() {
     let (lab, here) = &start("ioredis");

@@ -62,6 +62,9 @@ impl Draft<'_> {
             Reproduction::Confirmed(_) => {
                 "The script's output below shows the same failure as the timeline."
             }
+            Reproduction::Inconclusive(_) => {
+                "The script's output below shows the same failure as the timeline. **One of its control experiments was not tested**, so you have ruled out other causes yourself."
+            }
             Reproduction::Unconfirmed(_) | Reproduction::NotRun | Reproduction::Unsupported(_) => {
                 "You have reproduced it without splitbrain, or the report says that you couldn't. **So far, it has only failed in simulation.**"
             }
@@ -101,6 +104,10 @@ impl Draft<'_> {
             Reproduction::Confirmed(output) => {
                 format!("It reproduced the failure on my computer:\n\n{}", block("text", output))
             }
+            Reproduction::Inconclusive(output) => format!(
+                "It showed a failure on my computer, but a control experiment was **not** tested:\n\n{}",
+                block("text", output)
+            ),
             Reproduction::Unconfirmed(output) => format!(
                 "It did **not** reproduce the failure on my computer:\n\n{}",
                 block("text", output)
@@ -220,6 +227,9 @@ mod tests {
         let unconfirmed = draft("fixed = '1.3.0'", &Reproduction::Unconfirmed("passed".into()));
         assert!(unconfirmed.contains("did **not** reproduce"), "{unconfirmed}");
         assert!(unconfirmed.contains("**1.3.0 passes**") && !unconfirmed.contains("WORKAROUND"));
+
+        let inconclusive = draft("", &Reproduction::Inconclusive("not tested".into()));
+        assert!(inconclusive.contains("**not** tested") && !inconclusive.contains("It reproduced"));
 
         let unsupported = draft("", &Reproduction::Unsupported("it needs a stub".into()));
         assert!(!unsupported.contains(SCRIPT), "{unsupported}");

@@ -2,8 +2,9 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use splitbrain_runner::read_text;
 
@@ -29,6 +30,10 @@ pub(super) fn write(experiments: &Experiments<'_>, finding: &Finding) -> Result<
         Reproduction::Confirmed(_) => {
             format!("✓ {FOR_MAINTAINERS}/{SCRIPT} reproduces it without splitbrain.\n")
         }
+        Reproduction::Inconclusive(output) => format!(
+            "? {FOR_MAINTAINERS}/{SCRIPT} shows a failure, but could not confirm its cause:\n{}\n",
+            textwrap::indent(output, "    ")
+        ),
         Reproduction::Unconfirmed(output) => format!(
             "? {FOR_MAINTAINERS}/{SCRIPT} did not reproduce it without splitbrain:\n{}\n",
             textwrap::indent(output, "    ")
@@ -37,7 +42,11 @@ pub(super) fn write(experiments: &Experiments<'_>, finding: &Finding) -> Result<
             "? These faults take minutes on real servers. To try them without splitbrain, run:\n    python3 {FOR_MAINTAINERS}/{SCRIPT}\n"
         ),
         Reproduction::Unsupported(reason) => {
-            format!("? There is no script to reproduce it without splitbrain, because {reason}.\n")
+            // A longer reason ends with a setting to copy.
+            let end = if reason.contains('\n') { "" } else { "." };
+            format!(
+                "? There is no script to reproduce it without splitbrain, because {reason}{end}\n"
+            )
         }
     })?;
 
@@ -61,9 +70,13 @@ fn reproduce(
         has_workaround: settings.fixed.is_none(),
     };
 
-    let script = match reproduction::script(&read_text(&directory.join(SYSTEM))?, &failure) {
+    let script = reproduction::script(&read_text(&directory.join(SYSTEM))?, &failure)
+        .and_then(|text| reproduction::ensure_no_outside_servers(directory, stop).map(|()| text));
+    let script = match script {
         Ok(script) => script,
         Err(reason) => {
+            ensure!(!stop.load(Ordering::Relaxed), "interrupted");
+
             // A script for an earlier finding would now be misleading.
             _ = fs::remove_file(directory.join(FOR_MAINTAINERS).join(SCRIPT));
             return Ok(Reproduction::Unsupported(reason.to_string()));
@@ -79,7 +92,7 @@ fn reproduce(
     print("  Reproducing it on real servers (up to 5 minutes)...\n")?;
     let copy = experiments.copy()?;
     reproduction::write(&copy, &script)?;
-    reproduction::run(&copy, stop)
+    reproduction::run(directory, &copy, stop)
 }
 
 fn recipe(bug_report: &str) -> Option<Value> {

@@ -14,6 +14,7 @@ use toml::Spanned;
 const MACHINE_KEYS: &str = "run env copies preset settings survives protocol";
 const CLIENT_KEYS: &str = "run env copies repeat requests retries timeout backoff";
 const REQUEST_KEYS: &str = "name get post put patch delete body json retries timeout backoff";
+const METHODS: [&str; 5] = ["get", "post", "put", "patch", "delete"];
 const CHECK_KEYS: &str = "run sql on exactly-once at-least-once model within during";
 const STEP_KEYS: &str = "run env";
 /// The tables that only steer splitbrain's search.
@@ -51,7 +52,7 @@ pub(crate) fn script(system_toml: &str, failure: &Failure<'_>) -> Result<String>
     let table = |name: &str| system.get(name).unwrap_or(&Value::Null);
     let machines = programs(table("machines"), MACHINE_KEYS)?;
     let clients = programs(table("clients"), CLIENT_KEYS)?;
-    check_servers(&machines, &json!(system))?;
+    check_presets(&machines, &json!(system))?;
     check_requests(&clients)?;
 
     let mut setup = programs(table("setup"), STEP_KEYS)?;
@@ -116,13 +117,8 @@ fn check_keys(name: &str, entry: &Value, supported: &str) -> Result<()> {
     Ok(())
 }
 
-/// Outside the simulator, a fixed address could lead to one of the learner's own servers.
-fn check_servers(machines: &[(String, Value)], system: &Value) -> Result<()> {
+fn check_presets(machines: &[(String, Value)], system: &Value) -> Result<()> {
     let system = system.to_string();
-    let mut after_schemes = system.split("://").skip(1);
-    let has_placeholder =
-        |url: &str| url.split(['/', '"', ' ']).next().is_some_and(|host| host.contains('{'));
-    ensure!(after_schemes.all(has_placeholder), "system.toml has a URL without a placeholder");
 
     for (name, machine) in machines {
         let is_other_preset = |word: &str| ["mysql", "mariadb", "rabbitmq", "etcd"].contains(&word);
@@ -145,6 +141,12 @@ fn check_requests(clients: &[(String, Value)]) -> Result<()> {
     for (name, client) in clients {
         for request in client["requests"].as_array().into_iter().flatten() {
             check_keys(name, request, REQUEST_KEYS)?;
+
+            // The harness sends each request to the port in its URL, on this computer.
+            let url = METHODS.iter().find_map(|method| request[method].as_str());
+            let mut parts = url.unwrap_or_default().trim_start_matches("http://").split(['/', '?']);
+            let has_own_port = parts.next().is_some_and(|address| address.ends_with('}'));
+            ensure!(has_own_port, "{name} sends a request to a fixed address");
 
             let text = request.to_string();
             for placeholder in ["{number}", "{uuid-", "{env."] {
@@ -361,7 +363,7 @@ mod tests {
             ("env.URL", "stubs.mail.host = 'x'\nenv.URL", "uses 'stubs'"),
             ("\"redis\"", "{ preset = 'redis', publish = 6379 }", "db uses 'publish'"),
             ("\"redis\"", "'mysql'", "db is not Redis or PostgreSQL"),
-            ("{db}", "redis://localhost:6379", "a URL without a placeholder"),
+            ("repeat = true", "requests = [{ get = 'http://{app.host}:80/' }]", "a fixed address"),
             ("{db}", "db", "the address of db"),
             ("\"./stored\"", "{ model = 'set' }", "needs splitbrain's checker"),
         ] {
