@@ -224,3 +224,19 @@ impl Election {
 fn main() -> std::process::ExitCode {
     splitbrain::exercise::<Election>()
 }
+//|
+//| /// Run these with `cargo test --bin election`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|     use splitbrain::settings::Asking;
+//|
+//|     use super::*;
+//|
+//|     // Add a test with four nodes. How many votes does a candidate need then?
+//|     #[test]
+//|     fn three_nodes_have_one_leader_per_term() {
+//|         let test = Test::<Election>::new().nodes(3).clients(Asking::FindLeader);
+//|         test.seeds(0..20).run().assert_valid();
+//|     }
+//| }

@@ -675,3 +675,19 @@ fn quorum_value<T: Ord>(cx: &Context<Server>, own: T, others: impl Iterator<Item
 fn main() -> std::process::ExitCode {
     splitbrain::encoded::exercise::<Server>()
 }
+//|
+//| /// Run these with `cargo test --bin raft-snapshots`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|     use splitbrain::settings::Asking;
+//|
+//|     use super::*;
+//|
+//|     // Add a test with `.swarm()`, which varies the faults from seed to seed.
+//|     #[test]
+//|     fn a_retried_request_takes_effect_once() {
+//|         let test = Test::<Server>::new().nodes(3).clients(Asking::FindLeader);
+//|         test.seeds(0..20).run().assert_valid();
+//|     }
+//| }

@@ -442,3 +442,19 @@ fn describe_command(command: &Request) -> String {
 fn main() -> std::process::ExitCode {
     splitbrain::encoded::exercise::<Replication>()
 }
+//|
+//| /// Run these with `cargo test --bin replication`.
+//| #[cfg(test)]
+//| mod tests {
+//|     use splitbrain::Test;
+//|     use splitbrain::settings::Asking;
+//|
+//|     use super::*;
+//|
+//|     // Add a test with five nodes. On how many disks is a committed entry then?
+//|     #[test]
+//|     fn three_nodes_behave_like_one_store() {
+//|         let test = Test::<Replication>::new().nodes(3).clients(Asking::FindLeader);
+//|         test.seeds(0..20).run().assert_valid();
+//|     }
+//| }

@@ -45,8 +45,7 @@ fn the_test_in_each_starter_fails_until_the_exercise_is_solved() {
         Command::new(lab.0.join("starter")).output().unwrap().status.success()
     };
     let path = lab.says("list", 0, "The path");
-    let is_raft = |name| ["election", "replication", "raft-snapshots"].contains(&name);
-    let is_on_path = |name| path.contains(&format!("...  {name} ")) && !is_raft(name);
+    let is_on_path = |name| path.contains(&format!("...  {name} "));
     let on_path = Vec::from_iter(exercises().iter().filter(|exercise| is_on_path(exercise.name)));
     assert!(!on_path.is_empty(), "{path}");
     for exercise in on_path {

@@ -28,6 +28,7 @@ use splitbrain_term::write_out;
 use super::grading::foreign;
 use super::lab::{Lab, paths, placeholders};
 use super::say;
+use crate::migration::is_released_starter;
 pub(super) use experiments::Conclusion;
 use experiments::{Experiments, Rejected};
 pub(super) use settings::GUIDED;
@@ -256,10 +257,20 @@ impl Analysis {
     }
 }
 
-/// The instructions are replaced, because an earlier version's would lack the current starters.
+/// An earlier version's instructions would lack the current starters, so they are replaced unless
+/// the learner has made them their own.
 fn write_instructions(directory: &Path) -> Result<()> {
-    for file in ["README.md", "HINTS.md"] {
-        paths::write(&directory.join(file), ours(file))?;
+    for name in ["README.md", "HINTS.md"] {
+        let file = directory.join(name);
+
+        // Earlier releases wrote no marker.
+        let is_ours = |old: String| {
+            old.trim_end().ends_with(paths::OUR_TEXT)
+                || is_released_starter(&Path::new(DIRECTORY).join(name), &old)
+        };
+        if !file.exists() || fs::read_to_string(&file).is_ok_and(is_ours) {
+            paths::write(&file, format!("{}\n{}\n", ours(name), paths::OUR_TEXT))?;
+        }
     }
 
     let gitignore = directory.join(".gitignore");
@@ -286,4 +297,21 @@ fn check_name(name: &str) -> Result<()> {
         "invalid analysis name {name:?}; use letters, digits and hyphens, as in 'node-redis'"
     );
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn instructions_are_only_replaced_while_they_have_the_marker() {
+        let directory = tempfile::tempdir().unwrap();
+        let [readme, hints] = ["README.md", "HINTS.md"].map(|name| directory.path().join(name));
+        fs::write(&readme, format!("Outdated\n{}\n", paths::OUR_TEXT)).unwrap();
+        fs::write(&hints, "My notes\n").unwrap();
+
+        write_instructions(directory.path()).unwrap();
+        assert!(fs::read_to_string(readme).unwrap().starts_with(ours("README.md")));
+        assert_eq!(fs::read_to_string(hints).unwrap(), "My notes\n");
+    }
 }

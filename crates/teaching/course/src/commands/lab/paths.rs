@@ -15,7 +15,7 @@ use crate::shop::Language;
 /// The folder of splitbrain's library. With it, cargo and editors can build the lab.
 pub(crate) const LIBRARY: &str = ".splitbrain/library";
 
-/// The last line of the README in the learner's package.
+/// The last line of a file that we keep up to date, such as the README in the learner's package.
 pub(crate) const OUR_TEXT: &str =
     "<!-- An update of splitbrain replaces this file, unless you delete this line. -->";
 
