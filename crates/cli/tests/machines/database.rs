@@ -71,6 +71,7 @@ fn a_learner_fixes_their_way_to_the_third_milestone() {
         &["they were never synced", "written at src/log.rs:", "shrunk from"],
     );
     check(repository, "replay", 1, &["they were never synced"]);
+    check(repository, "check", 1, &["written at src/log.rs:", "matches the saved run"]);
     check(repository, "hint", 0, &["Hint 1 of 3"]);
 
     // A power cut spares the files outside the data directory, which must not earn a pass.

@@ -138,11 +138,14 @@ impl<'a> Checker<'a> {
 
         // A bug that is still there most likely shows in the same run.
         for test in &milestone.tests {
-            let Some(seed) = failures.of(test).map(|it| it.seed).filter(|seed| *seed > 0) else {
-                continue;
+            let Some(failure) = failures.of(test) else { continue };
+            let outcome = match (&failure.run, failure.seed) {
+                (Some(run), _) => self.with_simulation(|simulation| simulation.replay(test, run)),
+                (None, 0) => None,
+                (None, seed) => Some(self.simulate(test, Some(seed))?),
             };
-            let outcome = self.simulate(test, Some(seed))?;
-            if !outcome.verdict.findings.is_empty() {
+
+            if let Some(outcome) = outcome.filter(|outcome| !outcome.verdict.findings.is_empty()) {
                 return self.fail(milestone, test, &outcome, code);
             }
         }
@@ -216,11 +219,15 @@ impl<'a> Checker<'a> {
     }
 
     fn simulate(&self, test: &Test, seed: Option<u64>) -> Result<Outcome> {
+        let seeds = seed.map(|seed| seed..seed.saturating_add(1));
+        self.with_simulation(|simulation| simulation.run(test, seeds))
+    }
+
+    fn with_simulation<T>(&self, action: impl FnOnce(&Simulation<'_>) -> T) -> T {
         let show = &|text: &str| self.show_status(text);
         let Self { database, stop, .. } = *self;
-        let simulation = Simulation { database, stop, show, shrink_runs: SHRINK_RUNS };
 
-        simulation.run(test, seed.map(|seed| seed..seed.saturating_add(1)))
+        action(&Simulation { database, stop, show, shrink_runs: SHRINK_RUNS })
     }
 
     fn update_progress(&self, change: impl FnOnce(&mut Progress)) -> Result<()> {

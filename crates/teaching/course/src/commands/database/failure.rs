@@ -31,6 +31,8 @@ pub(super) struct Failures(Vec<Failure>);
 pub(super) struct Failure {
     pub(super) test: String,
     pub(super) seed: u64,
+    /// The directory of the shrunk run, if a correct server has to pass that too.
+    pub(super) run: Option<String>,
     /// The finding's ID and its sentence, unless the server did not start.
     pub(super) finding: Option<(String, String)>,
     pub(super) report: String,
@@ -91,6 +93,7 @@ impl Failures {
         self.0.push(Failure {
             test: test.name.clone(),
             seed: verdict.seed.unwrap_or(0),
+            run: verdict.run.clone().filter(|_| verdict.violates_safety()),
             finding: verdict.findings.first().map(|it| (it.id.clone(), it.sentence.clone())),
             report: report.clone(),
             code: code.clone(),

@@ -21,6 +21,10 @@ use crate::milestones::Test;
 /// The most runs for shrinking. The scenarios are short already, and the learner waits.
 pub(super) const SHRINK_RUNS: u32 = 6;
 
+/// The checks that a correct server passes in any run. The others count the commands that succeed,
+/// so they only apply to a whole scenario.
+const SAFETY_CHECKS: [&str; 2] = ["linearizable", "limits"];
+
 /// Where `sim` leaves the output of a program that fails to start.
 const STARTUP_LOGS: &str = ".splitbrain/logs";
 
@@ -52,6 +56,8 @@ pub(super) struct Verdict {
     pub(super) runs: u64,
     /// The directory of the saved run.
     pub(super) run: Option<String>,
+    /// The entry in `[checks]` that failed.
+    check: Option<String>,
     remarks: Vec<(String, String)>,
     simulation: Option<bool>,
 }
@@ -90,6 +96,21 @@ impl Simulation<'_> {
             Ok(done) => (self.show)(&format!("{}: {done} of {runs} runs", test.name)),
             Err(_) => (self.show)(&format!("{}: shrinking a failure", test.name)),
         })
+    }
+
+    /// Repeats a saved run, and returns its outcome if it still violates a safety check. It is
+    /// already shrunk, so this costs one run instead of about ten.
+    pub(super) fn replay(&self, test: &Test, run: &str) -> Option<Outcome> {
+        let mut command = Command::new(std::env::current_exe().ok()?);
+        command.current_dir(&self.database.root).args(["replay", run, "--json"]);
+
+        (self.show)(&format!("{}: repeating the last failure", test.name));
+        let mut outcome = self.finish(&mut command, &|_| ()).ok()?;
+        outcome.verdict.run = Some(run.into());
+
+        // If the run passes, `replay` goes on to similar ones, which are not part of the milestone.
+        let is_saved_run = outcome.verdict.runs == 1;
+        (is_saved_run && outcome.verdict.violates_safety()).then_some(outcome)
     }
 
     fn finish(&self, command: &mut Command, on_step: &(dyn Fn(&str) + Sync)) -> Result<Outcome> {
@@ -132,6 +153,12 @@ impl Verdict {
 
     pub(super) fn is_inconclusive(&self) -> bool {
         self.validity == "unknown"
+    }
+
+    pub(super) fn violates_safety(&self) -> bool {
+        let is_safety_check =
+            self.check.as_deref().is_some_and(|name| SAFETY_CHECKS.contains(&name));
+        is_safety_check && !self.findings.is_empty()
     }
 
     /// Adds up a row such as "8 crash, 1,040 power-cut".
