@@ -32,8 +32,23 @@ const SEEDS: std::ops::Range<u64> = 0..40;
 const INJECT_RUNS: u64 = 4;
 
 pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
-    let NewClient { record, har, openapi, secret, client, machine, port, origin, real_time, host } =
-        asked;
+    if asked.rules {
+        return invite_rules(file);
+    }
+
+    let NewClient {
+        record,
+        har,
+        openapi,
+        secret,
+        client,
+        machine,
+        port,
+        origin,
+        real_time,
+        host,
+        ..
+    } = asked;
     let programs = if host { Programs::Host } else { Programs::Auto };
     let source = match (har, openapi) {
         (Some(file), _) => ClientSource::Har { file, origin },
@@ -88,7 +103,24 @@ fn add_client(file: &Path, programs: &Programs, mut options: ClientOptions) -> R
         return container.run(&Job { arguments, input, ..Job::default() });
     }
 
-    splitbrain_stack_init::add_client(file, &options, Interrupt::on_signals()?.flag())
+    let interrupt = Interrupt::on_signals()?;
+    let status = splitbrain_stack_init::add_client(file, &options, interrupt.flag())?;
+    if status != 0 || options.is_real {
+        return Ok(status);
+    }
+
+    // The client has been saved and replayed, whatever becomes of the summary.
+    if let Err(why) = splitbrain_stack::invite_rules(file, false, interrupt.flag()) {
+        splitbrain_term::write_err(&format!("warning: failed to summarize the writes: {why}\n"))?;
+    }
+    Ok(0)
+}
+
+fn invite_rules(file: &Path) -> Result<u8> {
+    match OwnContainer::if_needed(file)? {
+        Some(container) => container.run(&Job::as_typed()),
+        None => splitbrain_stack::invite_rules(file, true, Interrupt::on_signals()?.flag()),
+    }
 }
 
 /// The command that adds a client to an existing file. The user's own may also have drafted it.

@@ -20,6 +20,9 @@ pub(crate) struct NewClient {
     /// Move the values of this field out of the request list, and into the client's env file
     #[arg(long, conflicts_with = "openapi", value_name = "NAME")]
     pub(crate) secret: Vec<String>,
+    /// Show the tables and what each request writes, with examples of checks
+    #[arg(long, conflicts_with_all = ["change", "host"])]
+    pub(crate) rules: bool,
     /// The name of the client to add or replace
     #[arg(long, requires = "change", value_name = "NAME")]
     pub(crate) client: Option<String>,

@@ -185,9 +185,12 @@ fn errors_and_duplicates_in_the_fault_free_run_are_reported() {
 }
 
 #[test]
-fn clean_rejections_and_serial_bugs_pass_and_exactly_once_ignores_the_trials() {
+fn clean_rejections_and_serial_bugs_pass_unless_a_check_forbids_them() {
     let here = system("none", "no-races", "");
     check(&here, TRIALS, 0, &["✓", "checks charged-once", "compared with serial runs"]);
+
+    edit(&here, "system.toml", ", retries = 0", "");
+    check(&here, TRIALS, 1, &["ONCE-DUPLICATE", "POST /charge is sent twice in a row"]);
 }
 
 #[test]

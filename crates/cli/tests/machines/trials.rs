@@ -2,10 +2,11 @@
 //! and days. Each bug is reported, and its fixed version passes.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use super::folder;
 use super::races::{Race, check_races, edit, fix};
 use super::stack::{ROOT, check, read, write};
+use super::{SPLITBRAIN, folder};
 
 const TRIALS: &str = "sim system.toml --only-races";
 const CLUB: &str = r#"
@@ -59,7 +60,7 @@ fn a_lost_response_or_a_failed_job_must_not_move_money_twice() {
     ];
     let here = club("money", &format!("env.JOB = 'pay_out'{BANK}"), requests);
     let messages = check_broken_and_fixed(&here, &races);
-    assert!(messages.contains("the card is charged twice when POST /dues loses"), "{messages}");
+    assert!(messages.contains("the card is charged twice when POST /dues"), "{messages}");
     assert!(messages.contains("the money is sent twice when the background work"), "{messages}");
 }
 
@@ -96,26 +97,76 @@ fn a_job_must_be_finished_after_its_worker_crashes() {
     let here = club("stuck", &format!("env.JOB = 'print_statements'{BANK}"), request);
     let races = [["POST /statement", "RACE-SUCCESS", "stuck job"]];
     let messages = check_broken_and_fixed(&here, &races);
-    assert!(messages.contains("10 minutes after the restart"), "{messages}");
+    assert!(messages.contains("statements.status is running instead of done"), "{messages}");
 }
 
 #[test]
 fn a_job_that_is_given_up_or_never_crashed_is_not_stuck() {
     let request = r#"{ post = "{app}/statement", json.name = "{unique}" }"#;
-    let gives_up =
-        "env.ON_START = \"update statements set status = 'dead' where status = 'running'\"";
-    for (name, setting, expected) in [
-        ("given-up", gives_up, "is lost if its worker crashes"),
-        (
-            "spared",
-            "survives = ['reset', 'disk-full']",
-            "a crash during the job of POST /statement",
-        ),
-    ] {
-        let here = club(name, &format!("{setting}\nenv.JOB = 'print_statements'{BANK}"), request);
-        let verdict = check_races(&here, TRIALS, 0, &[]).to_string();
-        assert!(verdict.contains(expected), "{verdict}");
-    }
+    let job = format!("env.JOB = 'print_statements'{BANK}");
+
+    let gives_up = "update statements set status = 'dead' where status = 'running'";
+    let here = club("given-up", &format!("env.CLEAN_UP = \"{gives_up}\"\n{job}"), request);
+    check(&here, TRIALS, 0, &["POST /statement can fail for good, which statements records"]);
+
+    let here = club("spared", &format!("survives = ['delay']\n{job}"), request);
+    check(&here, &format!("{TRIALS} --verbose"), 0, &["a crash during POST /statement"]);
+}
+
+#[test]
+fn a_stale_page_and_a_reload_are_reported_but_a_counted_view_is_not() {
+    let requests = r#"
+        { get = "{app}/seats", capture.seat = "0" },
+        { post = "{app}/seat", json = { number = "{seat}", name = "{unique}" } },
+        { get = "{app}/card/{unique}" },
+    "#;
+    let races = [
+        ["POST /seat", "RACE-DATA", "stale page"],
+        ["GET /card/*", "RACE-RETRY", "read with a side effect"],
+    ];
+    let messages = check_broken_and_fixed(&club("pages", BANK, requests), &races);
+    assert!(messages.contains("two rows get the same seats.number"), "{messages}");
+}
+
+#[test]
+fn a_response_time_must_hold_while_a_provider_is_silent() {
+    let settings = r#"
+        env.BANK = "{bank}"
+
+        [stubs.bank]
+        "POST /rates".json = { rate = 2 }
+
+        [checks]
+        quick = { responds = "GET /rate", within = "1s" }
+    "#;
+    let here = club("responds", settings, r#"{ get = "{app}/rate" }"#);
+    let test = "sim system.toml --no-races --runs 2 --shrink 0 --inject at=0.2 for=3 pause bank";
+
+    check(&here, test, 1, &["CHECK-FAILED", "quick: GET /rate must respond within 1"]);
+    fix(&here);
+    check(&here, test, 0, &["checks quick"]);
+    check(&here, &test.replace("pause bank", "pause app"), 0, &["checks quick"]);
+
+    edit(&here, "system.toml", "responds = \"GET /rate", "responds = \"GET /typo");
+    check(&here, test, 2, &["no client got a response to GET /typo"]);
+}
+
+#[test]
+fn the_example_rules_can_be_pasted() {
+    let request = r#"{ post = "{app}/statement", json.name = "{unique}" }"#;
+    let here = club("rules", &format!("env.JOB = 'print_statements'{BANK}"), request);
+
+    let output = Command::new(SPLITBRAIN)
+        .args(["init", "system.toml", "--rules"])
+        .current_dir(&here)
+        .output();
+    let text = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(text.contains("POST /statement: adds to statements; calls POST /statements"), "{text}");
+
+    let rules = &text[text.find("[checks]").unwrap()..text.find("Then try").unwrap()];
+    write(&here, "system.toml", &format!("{}\n{rules}", read(here.join("system.toml"))));
+    check(&here, "sim system.toml --seed 0", 0, &["statements-end", "no-hang"]);
+    check(&here, TRIALS, 1, &["CHECK-FAILED", "statements-end", "status=running"]);
 }
 
 #[test]
@@ -232,4 +283,19 @@ fn the_setup_and_a_run_get_different_random_numbers() {
     ";
     write(&here, "system.toml", file);
     check(&here, "sim system.toml --seed 0", 0, &[]);
+}
+
+#[test]
+fn a_rule_that_only_holds_for_one_visit_is_not_suggested() {
+    let requests = r#"
+        { post = "{app}/login", json = { name = "{unique}", password = "plum-77" }, capture.token = "token" },
+        { post = "{app}/note", json.text = "hi", headers.Authorization = "{token}" },
+    "#;
+    let test = "sim system.toml --runs 2 --no-races --faults lost-answer --shrink 0";
+    let here = club("notes", "", requests);
+    assert!(!check(&here, test, 0, &[]).contains("suggestion"));
+
+    // Each note now has an ID of its own, which only a retry repeats.
+    edit(&here, "system.toml", "\"hi\"", "\"{uuid}\"");
+    check(&here, test, 0, &["notes.text is unique"]);
 }

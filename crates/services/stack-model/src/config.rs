@@ -66,7 +66,8 @@ pub use installed::Installed;
 pub use lifecycle::{Condition, Lifecycle, RestartPolicy};
 pub use login::Login;
 pub use model::{
-    Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Version,
+    Accepted, Check, Command, DeployStep, Model, Program, Role, Rule, System, Target, Times,
+    Version,
 };
 pub use mounts::is_never_mounted;
 pub use networks::{Attachment, Namespace, Standing};

@@ -1,6 +1,8 @@
 //! The checkers. Each is a function of a run's record.
 //!
-//! `failure` defines their results. `once`, `followed_by` and `model` implement the user's checks.
+//! `failure` defines their results. `once`, `followed_by`, `response_time` and `model` implement
+//! the user's checks.
+//!
 //! `series` groups calls by kind for the built-in ones: `baseline` validates the fault-free run,
 //! and `recovery` requires everything to work again after faults. `deploy` and `blocking` check a
 //! deploy step, and `hidden_errors` and `vacuous` find tests that prove nothing. `cause` and
@@ -26,6 +28,7 @@ pub mod race;
 pub mod recovery;
 pub(crate) mod rejections;
 pub mod requests;
+mod response_time;
 pub mod series;
 #[cfg(test)]
 mod tests;
@@ -41,6 +44,7 @@ pub(crate) use followed_by::{Tally, tally};
 pub use model::{history, model};
 pub(crate) use once::unattributed;
 pub use once::{checks_of, once};
+pub(crate) use response_time::response_time;
 
 /// The rows that `psql -x` has printed, in words; `None` if there are none.
 pub fn rows(printed: &str) -> Option<String> {

@@ -5,6 +5,7 @@ mod early_reports;
 pub mod progress;
 pub(crate) mod regressions;
 pub(crate) mod replay;
+pub(crate) mod rules;
 pub(crate) mod scenario;
 pub mod test;
 mod verdicts;

@@ -30,6 +30,7 @@ mod testing;
 
 pub use commands::campaign;
 pub use commands::replay::{ReplayAction, ReplayOptions, replay};
+pub use commands::rules::invite_rules;
 pub use commands::scenario::run_scenario;
 pub use commands::test::{test, with_junit};
 pub use options::injection::{parse_injection, parse_scenarios};

@@ -24,6 +24,7 @@ mod power_cuts;
 mod regressions;
 mod reused;
 mod rows;
+pub(crate) mod rules;
 mod screen;
 mod server_lines;
 mod shorten;

@@ -1,9 +1,9 @@
 //! Suggests checks: invariants of the database that hold without faults, but not with them.
 //!
 //! Each run that passes ends with a snapshot of the database. If the whole test passes, invariants
-//! are learned from the fault-free snapshots and tried on the others. One that a longer fault-free
-//! run also breaks was a coincidence. A query is suggested only once it has failed in a real run,
-//! after waiting for late work. Nothing here changes the verdict.
+//! are learned from the fault-free snapshots and tried on the others. One that ordinary use or a
+//! longer fault-free run also breaks was a coincidence. A query is suggested only once it has
+//! failed in a real run, after waiting for late work. Nothing here changes the verdict.
 //!
 //! `lost_effects` does the same for the mail, API calls and jobs that follow a row.
 
@@ -21,6 +21,7 @@ use invariant::Invariant;
 use sample::{Execute, Sample, with_one_client};
 use splitbrain_stack_model::config::{Rule, System};
 use splitbrain_stack_model::recipe::fault::{Probe, Recipe};
+use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::record::snapshot::Snapshot;
 use splitbrain_stack_run::run::RunResult;
 pub(crate) use suggestion::Suggestion;
@@ -56,6 +57,13 @@ impl Samples {
         run: &Execute<'_>,
     ) -> Vec<Suggestion> {
         let mut broken = self.broken(system, run).unwrap_or_default();
+
+        // One visit makes it seem as if a user had only one note, and a post only one comment.
+        if !broken.is_empty() {
+            let usage = self.after_ordinary_use(run);
+            broken.retain(|(invariant, _)| usage.as_ref().is_some_and(|it| invariant.holds(it)));
+        }
+
         let mut suggestions = Vec::new();
         for _ in 0..ATTEMPTS_MAX {
             let Some((invariant, sample)) = broken.pop() else { break };
@@ -90,6 +98,11 @@ impl Samples {
             Some((invariant.clone(), samples.min_by_key(|it| it.recipe.faults.len())?))
         });
         Some(broken.collect())
+    }
+
+    fn after_ordinary_use(&self, run: &Execute<'_>) -> Option<Snapshot> {
+        let first = self.0.first()?.recipe.without_faults();
+        run(&Recipe { races: RaceRun::Usage, probe: Probe::Learn, ..first }, true)?.snapshots.pop()
     }
 
     /// The database after a fault-free run with about twice as many requests as the sample.

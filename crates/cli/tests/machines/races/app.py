@@ -98,9 +98,11 @@ def post_export(sql, name):
 
 def run_worker():
     while True:
-        name = redis("BLPOP", "exports", "0")
+        unfinished = redis("LINDEX", "running", "0")
+        name = unfinished or redis("BLMOVE", "exports", "running", "LEFT", "LEFT", "0")
         with transaction() as sql:
             sql("update exports set done = true where name = %s", name)
+        redis("LREM", "running", "1", name)
 
 def post_page(sql, name):
     sql("insert into pages values (%s, 'draft') on conflict do nothing", name)

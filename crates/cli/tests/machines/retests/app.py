@@ -40,7 +40,7 @@ def vote(sql):
 def rename(sql, user, name):
     sql.execute("select pg_advisory_xact_lock(hashtext(%s))", [user])
     if NAMES.get(user) != name:
-        sql.execute("insert into renames values (%s, %s)", [user, name])
+        sql.execute("insert into renames select %s, %s except table renames", [user, name])
         NAMES[user] = name
 
 
@@ -57,6 +57,7 @@ class Handler(BaseHTTPRequestHandler):
                 ROUTES[self.path](db.cursor(), **fields)
             POOL.append(db)
         except psycopg2.Error:
+            NAMES.clear()
             status = 500
         self.send_response_only(status)
         self.end_headers()

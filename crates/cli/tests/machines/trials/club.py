@@ -123,12 +123,10 @@ def post_statement(_, name):
 def print_statements():
     """Nobody picks up a job again that was running during a crash."""
     unfinished = "status <> 'done'" if FIXED else "status = 'queued'"
-    if on_start := os.environ.get("ON_START"):
-        with database() as sql:
-            sql(on_start)
     while True:
-        time.sleep(1)
+        time.sleep(5)
         with suppress(OSError, sqlite3.Error), database() as sql:
+            sql(os.environ.get("CLEAN_UP", "select 1"))
             for name in sql(f"select name from statements where {unfinished}"):
                 sql("update statements set status = 'running' where name = ?", name)
                 call(os.environ["BANK"] + "/statements", name, to=name)
@@ -181,6 +179,37 @@ def post_sync(_):
             finally:
                 SYNC_LOCK.release()
         time.sleep(1)
+    return 503, {}
+
+
+def post_note(user, text):
+    with database() as sql:
+        sql("insert into notes values (?, ?)", user, text)
+
+
+def get_seats(_):
+    with database() as sql:
+        taken = sql("select number from seats")
+    return 200, [number for number in range(100, 900) if number not in taken][:3]
+
+
+def post_seat(_, number, name):
+    with database(is_atomic=True) as sql:
+        if FIXED and sql("select 1 from seats where number = ?", number):
+            return 409, {}
+        sql("insert into seats values (?, ?)", number, name)
+
+
+def get_card(_, name):
+    """Each load counts as a view, which is fine, and orders another card, which is not."""
+    with database() as sql:
+        sql("insert into views values (?)", name)
+    call(os.environ["BANK"] + "/statements", name if FIXED else None, to=name)
+
+
+def get_rate(_):
+    with suppress(OSError):
+        return 200, call(os.environ["BANK"] + "/rates", timeout=0.3 if FIXED else 20)
     return 503, {}
 
 

@@ -3,16 +3,18 @@
 use splitbrain_histories::Value;
 use splitbrain_histories::object::{OBJECTS, Object};
 
+use super::builtin::Builtin;
 use super::deploy::step_named;
 use super::fields::{Entry, Fields, Parsed, choices};
-use super::model::{Check, Command, Model, Program, Role, Rule, System};
+use super::model::{Check, Command, Model, Program, Role, Rule, System, Times};
 use super::programs::use_container;
 use super::queries::{Layout, database, query_program};
 use super::{clients, followed_by, stubs, vacuous};
 use crate::messages::http::Route;
 use crate::messages::mail::SEND;
+use crate::time::SECOND;
 
-const COMMAND_KEYS: [&str; 17] = [
+const COMMAND_KEYS: [&str; 19] = [
     "run",
     "in",
     "sql",
@@ -20,6 +22,7 @@ const COMMAND_KEYS: [&str; 17] = [
     "env",
     "exactly-once",
     "at-least-once",
+    "at-most-once",
     "id",
     "received",
     "field",
@@ -28,14 +31,23 @@ const COMMAND_KEYS: [&str; 17] = [
     "with",
     "during",
     "within",
+    "eventually",
     "before",
     "after",
 ];
 const MODEL_KEYS: [&str; 4] = ["model", "functions", "initial", "consistency"];
+const RESPONSE_KEYS: [&str; 2] = ["responds", "within"];
+const ONCE_KEYS: [(&str, Times); 3] = [
+    ("exactly-once", Times::ExactlyOnce),
+    ("at-least-once", Times::AtLeastOnce),
+    ("at-most-once", Times::AtMostOnce),
+];
 
 /// The check, and the program that it runs.
 pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<Program>)> {
-    let fields = entry.program()?.only("a check", &[&COMMAND_KEYS[..], &MODEL_KEYS].concat())?;
+    let fields = entry
+        .program()?
+        .only("a check", &[&COMMAND_KEYS[..], &MODEL_KEYS, &["responds"]].concat())?;
     let mut check = Check {
         name: entry.key.into(),
         rule: Rule::Passes,
@@ -45,6 +57,7 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         database: None,
         during: fields.read("during", Entry::boolean)?.unwrap_or(false),
         within: fields.read("within", Entry::time)?,
+        is_eventual: fields.read("eventually", Entry::boolean)?.unwrap_or(false),
         before: fields.read("before", |it| step_named(system, it))?,
         after: fields.read("after", |it| step_named(system, it))?,
         source: fields.get("sql").or(fields.get("run")).map_or(Ok(""), Entry::text)?.into(),
@@ -60,6 +73,10 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         check.rule = Rule::Model(model(name, &fields.only("a check with a model", &MODEL_KEYS)?)?);
         return Ok((check, None));
     }
+    if let Some(route) = fields.get("responds") {
+        check.rule = response_time(route, &fields.only("a check with responds", &RESPONSE_KEYS)?)?;
+        return Ok((check, None));
+    }
     let fields = fields.only("a check without a model", &COMMAND_KEYS)?;
     validate_combination(&fields)?;
     read_once(system, &fields, &mut check)?;
@@ -70,6 +87,39 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
         let builtin = Some(stubs::received(system, received, &fields)?);
         return Ok((check, Some(Program { role: Role::Check, builtin, ..Program::default() })));
     }
+    read_program(system, entry, &fields, &mut check).map(|program| (check, Some(program)))
+}
+
+/// Makes the request lists wait long enough to see a response that comes too late.
+pub(super) fn lengthen_timeouts(system: &mut System, check: &Check) {
+    let Rule::Responds(route, limit) = &check.rule else { return };
+
+    for program in &mut system.programs {
+        let Some(Builtin::Client(list)) = &mut program.builtin else { continue };
+
+        for request in &mut list.requests {
+            let path = request.path.split('?').next().filter(|it| !it.is_empty()).unwrap_or("/");
+            let own = Route::parse(&format!("{} {path}", request.method));
+            if own.is_ok_and(|own| own.overlaps(route)) && !request.is_stream {
+                request.timeout = request.timeout.max(limit + SECOND);
+            }
+        }
+    }
+}
+
+fn response_time(entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<Rule> {
+    let route = Route::parse(entry.text()?).map_err(|why| entry.error(why))?;
+    let limit = fields.read("within", Entry::time)?;
+    let missing = || entry.error("`responds` needs a time limit, as in within = \"2s\"");
+    Ok(Rule::Responds(route, limit.ok_or_else(missing)?))
+}
+
+fn read_program(
+    system: &System,
+    entry: Entry<'_>,
+    fields: &Fields<'_>,
+    check: &mut Check,
+) -> Parsed<Program> {
     let program = match (fields.get("sql"), fields.read("run", Entry::template)?) {
         (Some(sql), _) => {
             let layout =
@@ -78,14 +128,15 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<(Check, Option<P
             query_program(system, on, sql.text()?, layout).expect("the machine has a database")
         }
         (None, Some(line)) => Program { command: Command::Shell(line), ..Program::default() },
-        (None, None) => return Err(entry.error(format!("{} needs run, sql or model", entry.key))),
+        (None, None) => {
+            return Err(entry.error(format!("{} needs run, sql, received or model", entry.key)));
+        }
     };
-    reject_vacuous(system, &check, fields.get("sql").or(fields.get("run")).unwrap_or(entry))?;
+    reject_vacuous(system, check, fields.get("sql").or(fields.get("run")).unwrap_or(entry))?;
     let env = fields.read("env", Entry::variables)?.unwrap_or_default();
     let mut program = Program { role: Role::Check, env, ..program };
-    program.role = Role::Check;
-    use_container(system, &mut program, &fields)?;
-    Ok((check, Some(program)))
+    use_container(system, &mut program, fields)?;
+    Ok(program)
 }
 
 fn reject_vacuous(system: &System, check: &Check, source: Entry<'_>) -> Parsed<()> {
@@ -105,6 +156,13 @@ fn validate_combination(fields: &Fields<'_>) -> Parsed<()> {
         ["run", "received"],
         ["sql", "received"],
         ["exactly-once", "at-least-once"],
+        ["exactly-once", "at-most-once"],
+        ["at-least-once", "at-most-once"],
+        ["at-most-once", "during"],
+        ["at-most-once", "eventually"],
+        ["at-most-once", "followed-by"],
+        ["eventually", "during"],
+        ["eventually", "within"],
         ["exactly-once", "during"],
         ["at-least-once", "during"],
         ["followed-by", "exactly-once"],
@@ -149,17 +207,30 @@ fn model(entry: Entry<'_>, fields: &Fields<'_>) -> Parsed<Model> {
     })
 }
 
-/// Reads which operations must take effect exactly once, or at least once.
+/// Reads which operations must take effect, and how often.
 fn read_once(system: &System, fields: &Fields<'_>, check: &mut Check) -> Parsed<()> {
     if let (Some(field), None) = (fields.get("field"), fields.get("received")) {
         return Err(field.error("`field` only works with `received`; did you mean id?"));
     }
-    let Some(entry) = fields.get("exactly-once").or(fields.get("at-least-once")) else {
-        let why = "`id` only works with exactly-once or at-least-once";
+    let once = ONCE_KEYS.iter().find_map(|(key, times)| Some((fields.get(key)?, *times)));
+    let Some((entry, times)) = once else {
+        let why = "`id` only works with exactly-once, at-least-once or at-most-once";
         return fields.get("id").map_or(Ok(()), |it| Err(it.error(why)));
     };
-    let (function, may_repeat) = (entry.text()?, entry.key == "at-least-once");
-    check.rule = Rule::Once { function: function.into(), may_repeat };
+
+    if times == Times::AtMostOnce && entry.value.as_bool() == Some(true) {
+        check.rule = Rule::Once { function: String::new(), times };
+        let why = "`id` needs a route, as in at-most-once = \"POST /charges\"";
+        return fields.get("id").map_or(Ok(()), |it| Err(it.error(why)));
+    }
+
+    let is_flag = entry.value.as_bool().is_some() || entry.value.as_str() == Some("true");
+    if times == Times::AtMostOnce && is_flag {
+        return Err(entry.expected("the name of a request, or true without quotes"));
+    }
+
+    let function = entry.text()?;
+    check.rule = Rule::Once { function: function.into(), times };
     let Some(field) = fields.read("id", Entry::text)? else {
         return clients::validate_operation(system, entry);
     };

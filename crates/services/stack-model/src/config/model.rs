@@ -257,6 +257,8 @@ pub struct Check {
     pub database: Option<ProgramId>,
     pub during: bool,
     pub within: Option<u64>,
+    /// Whether it may fail for as long as a job queue could take to recover.
+    pub is_eventual: bool,
     /// It applies only until the deploy step `before` starts, and once the step `after` has ended.
     pub before: Option<usize>,
     pub after: Option<usize>,
@@ -269,12 +271,23 @@ pub enum Rule {
     /// The command succeeds, or the query returns no row.
     Passes,
     Once {
+        /// Empty if no effect may repeat, whatever has caused it.
         function: String,
-        may_repeat: bool,
+        times: Times,
     },
+    /// Each request on the route gets a response within this time.
+    Responds(Route, u64),
     Model(Model),
     /// Each new value that the command or query prints has this side effect.
     FollowedBy(Expectation),
+}
+
+/// How often an acknowledged operation must take effect.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Times {
+    ExactlyOnce,
+    AtLeastOnce,
+    AtMostOnce,
 }
 
 #[derive(Debug)]

@@ -206,6 +206,7 @@ fn system(file: Fields<'_>, images: &Images) -> Parsed<System> {
         if let Some(program) = program {
             check.host = Some(add(&mut system, program, entry, &Fields::default())?);
         }
+        checks::lengthen_timeouts(&mut system, &check);
         system.checks.push(check);
     }
     for entry in file.table("accepted")?.0 {

@@ -138,8 +138,11 @@ pub(super) fn received(system: &System, entry: Entry<'_>, check: &Fields<'_>) ->
             return Err(entry.error("several stubs have this route; choose one with on = \"NAME\""));
         }
     };
-    if check.get("exactly-once").or(check.get("at-least-once")).is_none() {
-        return Err(entry.error("`received` only works with exactly-once or at-least-once"));
+    if ["exactly-once", "at-least-once", "at-most-once"].iter().all(|key| check.get(key).is_none())
+    {
+        return Err(
+            entry.error("`received` only works with exactly-once, at-least-once or at-most-once")
+        );
     }
     let Some(route) = route else {
         let field = check.read("field", mail_field)?.unwrap_or("to").into();

@@ -76,7 +76,9 @@ fn a_mistake_is_shown_at_its_line() {
     check("machines b = { run = 'x', sqlite = 'app.db' }", "must be a path such as");
     check("machines b = { run = 'x', sqlite = '{data}/../app.db' }", "must be a path such as");
     check("machines b = { run = 'x', sqlite = '{data}/a', copies = 2 }", "remove `copies`");
-    check("checks a = { exactly-once = 'f' }", "needs run, sql or model");
+    check("checks a = { exactly-once = 'f' }", "needs run, sql, received or model");
+    check("checks a = { at-most-once = false, run = 'x' }", "true without quotes");
+    check("checks a = { responds = 'GET /' }", "needs a time limit");
     check("checks a = { run = 'x', exactly-once = 'f', during = true }", "either");
     check("checks a = { model = 'registr' }", "did you mean register?");
     check("test time = 5", "such as \"500ms\"");

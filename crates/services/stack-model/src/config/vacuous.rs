@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
-use super::model::{Check, Rule};
+use super::model::{Check, Rule, Times};
 use super::presets::Dialect;
 use crate::protocol::sql_outline;
 
@@ -42,8 +42,15 @@ fn of_query(sql: &str, rule: &Rule, dialect: Dialect) -> Option<&'static str> {
         Rule::Passes if queries.iter().all(|words| is_always_empty(words)) => {
             Some("its query returns no rows, whatever the data is")
         }
-        Rule::Once { may_repeat: false, .. } if queries.iter().all(|words| is_distinct(words)) => {
+        Rule::Once { times: Times::ExactlyOnce | Times::AtMostOnce, .. }
+            if queries.iter().all(|words| is_distinct(words)) =>
+        {
             Some("DISTINCT hides duplicates. Remove it, or use at-least-once")
+        }
+        Rule::Once { times: Times::ExactlyOnce | Times::AtMostOnce, .. }
+            if queries.iter().all(|words| is_grouped_by_result(words)) =>
+        {
+            Some("GROUP BY hides duplicates. Select one row for each effect")
         }
         _ => None,
     }
@@ -90,6 +97,16 @@ fn compares_column_with_itself(filter: &str) -> bool {
     sides.any(|sides| sides.is_some_and(|(left, right)| left == right && is_column(left)))
 }
 
+fn is_grouped_by_result(words: &[String]) -> bool {
+    let text = words.join(" ");
+    let Some((selected, _)) = text.split_once(" from ") else { return false };
+    let Some((_, rest)) = text.split_once(" group by ") else { return false };
+
+    let ends = [" having ", " order ", " limit "].into_iter().filter_map(|word| rest.find(word));
+    let key = &rest[..ends.min().unwrap_or(rest.len())];
+    !text.contains(" union ") && (key == "1" || selected.strip_prefix("select ") == Some(key))
+}
+
 fn is_distinct(words: &[String]) -> bool {
     let has_more_rows = words.iter().any(|word| word == "union" || word == "on");
     words.get(1).is_some_and(|word| word == "distinct") && !has_more_rows
@@ -119,7 +136,7 @@ fn of_command(source: &str, rule: &Rule) -> Option<&'static str> {
 
     match rule {
         _ if command.is_empty() => Some("its command is empty, or only a comment"),
-        Rule::Once { may_repeat: false, .. }
+        Rule::Once { times: Times::ExactlyOnce | Times::AtMostOnce, .. }
             if command.ends_with("sort -u") || command.ends_with("| uniq") =>
         {
             Some("its last command hides duplicates. Remove that, or use at-least-once")

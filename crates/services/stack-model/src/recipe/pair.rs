@@ -17,6 +17,8 @@ pub enum RaceRun {
     /// Trials of every pair take the place of the clients.
     AllPairs,
     OnePair(Box<Suspect>),
+    /// The clients' requests are repeated one at a time, as ordinary users would.
+    Usage,
 }
 
 /// The pairs that a run of [`RaceRun::AllPairs`] tries. The default is all of them.
@@ -64,6 +66,10 @@ pub enum PairKind {
     Timers,
     Background,
     Twice,
+    /// The same read again.
+    Reload,
+    /// Another user's request, which is based on the page from this step as it was before A.
+    StalePage(usize),
     /// A webhook, which arrives as soon as A has called the provider.
     Callback,
     /// A request from another user, with that user's own IDs.
@@ -82,7 +88,7 @@ pub enum PairKind {
     Lag,
     /// A second delivery of the same webhook.
     Redelivery,
-    /// The retry after A has lost a connection.
+    /// The retry after a fault has hit one of the calls of A.
     Retry,
     /// Many more requests like A, all at once.
     Burst,
@@ -178,7 +184,7 @@ impl RaceRun {
     }
 
     pub const fn has_trials(&self) -> bool {
-        matches!(self, Self::AllPairs | Self::OnePair(_))
+        matches!(self, Self::AllPairs | Self::OnePair(_) | Self::Usage)
     }
 }
 
@@ -209,6 +215,9 @@ impl Suspect {
     /// The only symptom that a fix may add on purpose.
     pub const REJECTION: &str = "a rejection";
 
+    /// In place of a schedule's position, for a check that a serial order breaks.
+    pub const IN_SEQUENCE: usize = 1_000_000;
+
     /// Whether both came from the same trial, whatever has been learned since.
     pub fn is_same(&self, other: &Self) -> bool {
         self.pair == other.pair && self.schedule == other.schedule
@@ -217,7 +226,7 @@ impl Suspect {
 
 impl PairKind {
     pub const fn has_two_users(&self) -> bool {
-        self.shares_object() || matches!(self, Self::Users | Self::Reversed(_))
+        self.shares_object() || matches!(self, Self::Users | Self::Reversed(_) | Self::StalePage(_))
     }
 
     pub const fn shares_object(&self) -> bool {

@@ -131,7 +131,7 @@ fn is_dead_end(
     // The recorded reads leave out joined tables, and checks that only run after the deploy.
     let covers = |check: &Check| {
         let may_be_unseen = matches!(resource, Resource::Table(_)) || check.after.is_some();
-        !matches!(check.rule, Rule::Passes)
+        !matches!(check.rule, Rule::Passes | Rule::Responds(..))
             || may_be_unseen && names(&check.source, resource.name())
     };
     !system.checks.iter().any(covers)

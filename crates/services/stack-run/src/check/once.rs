@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use splitbrain_core::{End, Finding};
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_model::config::{Rule, System};
+use splitbrain_stack_model::config::{Rule, System, Times};
 use splitbrain_stack_model::ids::OperationId;
 use splitbrain_term::text::{plural, shown};
 
@@ -18,11 +18,16 @@ pub fn once(
     system: &System,
     record: &Record,
     function: &str,
-    may_repeat: bool,
+    times: Times,
     printed: &str,
     is_muted: &dyn Fn(&str) -> bool,
 ) -> CheckResult {
     let (effects, requests) = (counted(printed), by_id(record, function));
+    if function.is_empty() {
+        return no_repetition(&effects);
+    }
+
+    let (may_repeat, may_be_lost) = (times == Times::AtLeastOnce, times == Times::AtMostOnce);
     if requests.contains_key("") {
         return CheckResult::Undecided(format!(
             "a {function} has no value: set its value to the request's ID"
@@ -34,27 +39,21 @@ pub fn once(
     let hint = stranger
         .filter(|_| !is_any_known)
         .map_or(String::new(), |it| format!(". The check prints different IDs, such as {it}"));
-    let mut failures = Vec::new();
-    for (id, operations) in &requests {
+    let failure = |(id, operations): (&String, &Vec<OperationId>)| {
         let count = effects.get(&**id).copied().unwrap_or(0);
+        let (finding, what) = violation(record, operations, count, times)?;
+
         let client = system.name(record.operations[operations[0]].host);
-        let (finding, what) = match count {
-            0 if operations.iter().any(|it| end(it) == End::Ok) => {
-                (LOST, format!("was acknowledged but never took effect{hint}"))
-            }
-            1.. if operations.iter().all(|it| end(it) == End::Failed) => {
-                (REFUSED, "was reported as failed but took effect".into())
-            }
-            2.. if !may_repeat => (DUPLICATE, format!("took effect {}", plural(count, "time"))),
-            _ => continue,
-        };
-        let sentence = format!("{client}'s {function} {} {what}", shown(id, 200));
+        let hint = if finding == LOST { &hint } else { "" };
+        let sentence = format!("{client}'s {function} {} {what}{hint}", shown(id, 200));
+
         let mut failure = Failure::of(Finding::new(finding, sentence), operations.clone());
         if finding == DUPLICATE {
             failure.notes.extend(repetition::note(record, operations, count).map(String::from));
         }
-        failures.push(failure);
-    }
+        Some(failure)
+    };
+    let mut failures = Vec::from_iter(requests.iter().filter_map(failure));
     failures.retain(|it| !is_muted(it.id()));
     // A client may print only the end of an operation, and be stopped before that.
     let prints_invokes =
@@ -69,8 +68,47 @@ pub fn once(
             DUPLICATE,
             format!("{function} {id} took effect {count} times"),
         )),
+        _ if may_be_lost && acknowledged > 0 && !is_any_known => {
+            CheckResult::Undecided(format!("no {function} took effect{hint}"))
+        }
         _ if acknowledged > 0 => CheckResult::Passed,
         _ => nothing(record, &|f| f == function),
+    }
+}
+
+/// What is wrong if the attempts at one operation have had this many effects.
+fn violation(
+    record: &Record,
+    attempts: &[OperationId],
+    count: u64,
+    times: Times,
+) -> Option<(&'static str, String)> {
+    let mut ends = attempts.iter().map(|id| record.operations[*id].end());
+
+    match count {
+        0 | 1 if times == Times::AtMostOnce => None,
+        0 => ends
+            .any(|end| end == End::Ok)
+            .then(|| (LOST, "was acknowledged but never took effect".into())),
+        _ if ends.all(|end| end == End::Failed) => {
+            Some((REFUSED, "was reported as failed but took effect".into()))
+        }
+        2.. if times != Times::AtLeastOnce => {
+            Some((DUPLICATE, format!("took effect {}", plural(count, "time"))))
+        }
+        _ => None,
+    }
+}
+
+fn no_repetition(effects: &BTreeMap<&str, u64>) -> CheckResult {
+    match effects.iter().find(|(_, count)| **count > 1) {
+        Some((id, count)) => {
+            let sentence =
+                format!("{} occurs {count} times, instead of at most once", shown(id, 200));
+            CheckResult::Failed(Failure::new(DUPLICATE, sentence))
+        }
+        None if effects.is_empty() => CheckResult::Undecided("it found no effect at all".into()),
+        None => CheckResult::Passed,
     }
 }
 

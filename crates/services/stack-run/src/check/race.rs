@@ -193,8 +193,28 @@ impl Pattern {
     pub(crate) const STUCK_JOB: Self = Self {
         name: "stuck job",
         fix: "keep a job in durable storage until it is done, and hand it out again when its lease \
-              expires. If it has a lease of over ten minutes, shorten that for the test",
+              expires, or mark it as failed",
         lesson: "queues",
+    };
+    pub(crate) const REPEATED_JOB: Self = Self {
+        name: "repeated job",
+        fix: "commit a job's writes together with the record that it is done",
+        lesson: "queues",
+    };
+    pub(crate) const UNSAFE_READ: Self = Self {
+        name: "read with a side effect",
+        fix: "do the work in the request that causes it, or first claim it with a conditional write",
+        lesson: "idempotent-endpoint",
+    };
+    pub(crate) const STALE_PAGE: Self = Self {
+        name: "stale page",
+        fix: "check again when you write, under a lock or with a constraint, and respond with 409",
+        lesson: "sql-races",
+    };
+    pub(crate) const UNENFORCED_RULE: Self = Self {
+        name: "unenforced rule",
+        fix: "reject or ignore the second request, ideally with a constraint in the database",
+        lesson: "idempotent-endpoint",
     };
     pub(crate) const POOL_DEADLOCK: Self = Self {
         name: "pool deadlock",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use splitbrain_stack_model::config::{Rule, parse};
+use splitbrain_stack_model::config::{Rule, Times, parse};
 
 use super::*;
 use crate::record::{Entry, EntryKind, Line, Operation, Record, Step};
@@ -63,7 +63,14 @@ fn describe(outcome: CheckResult) -> String {
 fn each_request_has_the_effects_that_its_outcome_allows() {
     let check = |steps: &str, effects: &str, may_repeat, expected: &str| {
         let (system, effects) = (parse(FILE).unwrap(), effects.replace(' ', "\r\n"));
-        let text = describe(once(&system, &record(steps), "pay", may_repeat, &effects, &|_| false));
+        let text = describe(once(
+            &system,
+            &record(steps),
+            "pay",
+            if may_repeat { Times::AtLeastOnce } else { Times::ExactlyOnce },
+            &effects,
+            &|_| false,
+        ));
         assert!(text.contains(expected), "{steps} with {effects:?}: {text}");
     };
     let all = "1 ok pay 1, 1 info pay 2, 1 fail pay 3, 1 ok other 4, 2 invoke pay 5";
@@ -100,7 +107,7 @@ fn the_note_on_a_duplicate_follows_the_order_of_its_requests() {
         (&format!("1 invoke pay 1, 1 info pay 1, {retry}"), 2, ""),
     ] {
         let (system, printed) = (parse(FILE).unwrap(), "1\n".repeat(effects));
-        let result = once(&system, &record(steps), "pay", false, &printed, &|_| false);
+        let result = once(&system, &record(steps), "pay", Times::ExactlyOnce, &printed, &|_| false);
         let CheckResult::Failed(failure) = result else { panic!("{steps} passes") };
         fixture::assert_says(steps, &failure.notes.concat(), expected);
     }
@@ -145,7 +152,7 @@ fn a_known_or_possibly_late_effect_does_not_hide_another_finding() {
         ("2\n2\n3", "ONCE-DUPLICATE", "ONCE-REFUSED"),
         ("1\n2\n2", "ONCE-DUPLICATE", "passes"),
     ] {
-        let result = once(&system, &record, "pay", false, effects, &|id| id == muted);
+        let result = once(&system, &record, "pay", Times::ExactlyOnce, effects, &|id| id == muted);
         fixture::assert_says(effects, &describe(result), expected);
     }
 }
@@ -160,5 +167,20 @@ fn output_is_buffered_if_most_operations_show_no_traffic() {
             .entries
             .retain(|it| it.at >= 2 * silent || !matches!(it.kind, EntryKind::RequestSent(_)));
         fixture::assert_says("four reads", &describe(model(&system, &record, rule)), expected);
+    }
+}
+
+#[test]
+fn at_most_once_allows_a_loss_but_needs_evidence() {
+    let system = parse(FILE).unwrap();
+    let check = |function, effects: &str| {
+        let record = record("1 ok pay 1, 1 ok pay 2");
+        describe(once(&system, &record, function, Times::AtMostOnce, effects, &|_| false))
+    };
+
+    for function in ["pay", ""] {
+        assert_eq!(check(function, "1"), "passes");
+        assert!(check(function, "1\n1").starts_with("ONCE-DUPLICATE"));
+        assert!(check(function, "").starts_with("undecided"));
     }
 }

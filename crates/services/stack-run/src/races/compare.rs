@@ -1,4 +1,5 @@
-//! Compares a trial with the references of its pair.
+//! Applies the one rule: a trial must end like one of the undisturbed histories that fit what its
+//! client was told.
 
 use std::collections::BTreeSet;
 
@@ -7,18 +8,31 @@ use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrecy, secrecy};
 use splitbrain_term::text::plural;
 
-use super::facts::{CHANGE, Fact, FactKind, Fields, MASKED, Subject, shape, without};
+use super::exceptions::Comparison;
+use super::facts::{CHANGE, Fact, FactKind, Fields, MASKED, Subject, is_word, shape, without};
 use super::mask::{Mask, View, differing};
 use super::trial::{A, B, Reply, Schedule, Trial};
-use crate::check::race::{Contrast, RACE_DATA, RACE_ERROR, RACE_RETRY};
+use crate::check::race::{Contrast, RACE_DATA, RACE_ERROR, RACE_RETRY, RACE_SUCCESS};
 use crate::record::Record;
 
 pub(crate) const RESPONSES: &str = "responses";
 const ROWS_SHOWN: usize = 4;
 
+#[derive(Clone)]
 pub(crate) struct References {
     pub kind: PairKind,
+    /// The name of request A.
+    pub request: String,
+    /// The tables that the other requests of the visit read.
+    pub used_tables: BTreeSet<String>,
     pub trials: Vec<(Schedule, Trial)>,
+}
+
+/// A trial and its most similar reference, without the differences that are excused.
+struct Nearest {
+    actual: View,
+    expected: View,
+    warnings: Vec<String>,
 }
 
 #[derive(Clone, Default)]
@@ -30,6 +44,8 @@ pub struct Difference {
     /// Those of which the trial has more facts than the most similar reference.
     pub(crate) surplus: BTreeSet<Subject>,
     pub(crate) contrasts: Vec<Contrast>,
+    /// A field that has another value than in the reference, such as a job's status.
+    pub(crate) wrong_value: Option<String>,
     /// Whether the service rejected one of the requests.
     pub(crate) has_loser: bool,
     /// The finding's whole message, unless that is made from the other fields.
@@ -66,71 +82,127 @@ impl References {
     }
 
     pub(crate) fn compare(&self, trial: &Trial) -> Option<Difference> {
-        match &trial.cut {
-            Some(cut) => self.compare_cut(trial, cut),
-            None => self.compare_results(trial),
-        }
-    }
-
-    pub(super) fn compare_results(&self, trial: &Trial) -> Option<Difference> {
-        let (mask, accepted) = (self.mask(), self.accepted(trial));
-        let view = |trial: &Trial| {
-            let mut view = mask.view(&trial.facts);
-            // A failed attempt may leave a new file behind, which nothing refers to.
-            let is_data = |kind| kind < FactKind::Duplicate || kind == FactKind::File;
-            view.retain(|it, _| self.kind != PairKind::Retry || is_data(it.0));
-            view
-        };
-        let actual = view(trial);
-        let allowed = self
-            .trials
-            .iter()
-            .filter(|it| self.is_serial(&it.0) || Some(&it.0) == accepted.as_ref());
-        let views =
-            allowed.filter(|_| !self.is_void(trial)).map(|it| (self.is_serial(&it.0), view(&it.1)));
-        // Unless a reference matches, a complete serial run makes the clearest comparison.
-        let (_, serial) = views
-            .min_by_key(|(is_serial, it)| (*it != actual, !is_serial, distance(it, &actual)))?;
-        let mut subjects = Vec::from_iter(differing(&actual, &serial));
+        let Nearest { actual, expected, .. } = self.nearest(trial)?;
+        let mut subjects = Vec::from_iter(differing(&actual, &expected));
         if subjects.iter().any(|it| it.0 == FactKind::Inserted) {
             subjects.retain(|it| it.0 != FactKind::Duplicate);
         }
-        let is_retry = matches!(self.kind, PairKind::Retry | PairKind::Redelivery);
-        let error = self.new_error(trial).filter(|_| !is_retry);
-        // Two winners are harmless if they got the same response, and the order does not matter.
-        let [one, other] = trial.replies.each_ref().map(|it| it.as_ref().map(|it| &it.content));
-        let rows =
-            |trial| Vec::from_iter(view(trial).into_iter().filter(|it| it.0.0 != FactKind::Read));
-        let both_won = self.both_won(trial)
-            && (one != other || self.serial().any(|it| rows(it) != rows(trial)));
         let count = |view: &View, subject| view.get(subject).map_or(0, Vec::len);
-        let surplus: BTreeSet<_> =
-            subjects.iter().filter(|it| count(&actual, it) > count(&serial, it)).cloned().collect();
+        let surplus: BTreeSet<_> = subjects
+            .iter()
+            .filter(|it| count(&actual, it) > count(&expected, it))
+            .cloned()
+            .collect();
         // A missing row is usually the result of some other difference in its table.
         subjects.shared_sort_by_key(|it| {
             (it.0.max(FactKind::Deleted), it.0 == FactKind::Inserted && !surplus.contains(it))
         });
-        let responses =
-            self.responses(trial).filter(|_| error.is_some() || both_won && subjects.is_empty());
-        let contrasts =
-            responses.into_iter().chain(subjects.iter().map(|it| contrast(it, &actual, &serial)));
+
+        let is_repeat =
+            matches!(self.kind, PairKind::Retry | PairKind::Redelivery | PairKind::Reload);
+        let error = self.new_error(trial).filter(|_| !is_repeat);
+        let has_two_winners = self.has_two_winners(trial);
+        let is_unretried = trial.cut.is_some() && trial.replies[B].is_none();
         let id = match error {
             Some(_) => RACE_ERROR,
-            None if subjects.is_empty() && !both_won => return None,
-            None if is_retry => RACE_RETRY,
+            None if subjects.is_empty() && !has_two_winners => return None,
+            None if is_unretried && surplus.is_empty() => RACE_SUCCESS,
+            None if is_repeat => RACE_RETRY,
             None => RACE_DATA,
         };
-        let has_loser = accepted.is_some();
-        let contrasts = contrasts.collect();
+
+        let responses = self.responses(trial).filter(|_| error.is_some() || subjects.is_empty());
+        let data = subjects.iter().map(|it| contrast(it, &actual, &expected));
+        let mut contrasts = Vec::from_iter(responses.into_iter().chain(data));
+        if matches!(self.kind, PairKind::Retry | PairKind::Reload) {
+            contrasts.iter_mut().for_each(|contrast| contrast.label = "undisturbed");
+        }
+
         Some(Difference {
             id,
             error,
             surplus,
             contrasts,
+            wrong_value: subjects.iter().find_map(|it| wrong_value(it, &actual, &expected)),
             subjects,
-            has_loser,
+            has_loser: self.accepted(trial).is_some(),
             ..Difference::default()
         })
+    }
+
+    /// What the exceptions have excused in a trial.
+    pub(crate) fn warnings(&self, trial: &Trial) -> Vec<String> {
+        self.nearest(trial).map(|nearest| nearest.warnings).unwrap_or_default()
+    }
+
+    /// Whether a trial may end like the references on a schedule.
+    pub(crate) fn allows(&self, trial: &Trial, schedule: &Schedule) -> bool {
+        let is_one_request =
+            trial.cut.as_ref().is_some_and(|cut| cut.has_key || trial.replies[B].is_none());
+
+        match schedule {
+            Schedule::Serial(_) if is_one_request => false,
+            _ => self.is_serial(schedule) || self.accepted(trial).as_ref() == Some(schedule),
+        }
+    }
+
+    /// Whether two trials have the same facts, apart from those that vary anyway.
+    pub(crate) fn are_alike(&self, one: &Trial, other: &Trial) -> bool {
+        let mask = self.mask();
+        mask.view(&one.facts) == mask.view(&other.facts)
+    }
+
+    fn nearest(&self, trial: &Trial) -> Option<Nearest> {
+        if self.is_void(trial) {
+            return None;
+        }
+
+        let mask = self.mask();
+        let (first, first_trial) = self.trials.first()?;
+        let undisturbed = self.trials.iter().filter(|(schedule, _)| schedule == first);
+        let undisturbed = &Vec::from_iter(undisturbed.map(|(_, reference)| reference));
+        let (once, actual) = (&mask.view(&first_trial.facts), mask.view(&trial.facts));
+
+        let allowed = self.trials.iter().filter(|(schedule, _)| self.allows(trial, schedule));
+        let candidates = allowed.map(|(schedule, reference)| {
+            let mut comparison = Comparison {
+                trial,
+                undisturbed,
+                once,
+                used_tables: &self.used_tables,
+                actual: actual.clone(),
+                expected: mask.view(&reference.facts),
+                warnings: Vec::new(),
+            };
+
+            comparison.allow_harmless_calls();
+            if let Some(cut) = &trial.cut {
+                comparison.allow_aftermath(cut, &self.request);
+            } else if self.kind == PairKind::Reload {
+                comparison.allow_statistics(&self.request);
+            }
+
+            let Comparison { actual, expected, warnings, .. } = comparison;
+            (self.is_serial(schedule), Nearest { actual, expected, warnings })
+        });
+
+        // Unless a reference matches, a complete serial run makes the clearest comparison.
+        let nearest =
+            candidates.min_by_key(|(is_serial, Nearest { actual, expected, warnings })| {
+                (actual != expected, !is_serial, distance(actual, expected), warnings.len())
+            });
+        nearest.map(|(_, nearest)| nearest)
+    }
+
+    /// Two winners are harmless if they got the same response, and the order does not matter.
+    fn has_two_winners(&self, trial: &Trial) -> bool {
+        let [one, other] = trial.replies.each_ref().map(|it| it.as_ref().map(|it| &it.content));
+        let data = |trial: &Trial| {
+            let mut view = self.mask().view(&trial.facts);
+            view.retain(|(kind, _), _| *kind != FactKind::Read);
+            view
+        };
+        self.both_won(trial) && (one != other || self.serial().any(|it| data(it) != data(trial)))
     }
 
     /// If the trial rejected a request, the schedule with only the other one. A service may turn
@@ -143,7 +215,9 @@ impl References {
                 .is_some_and(|it| !it.is_error() && (!it.is_success() || !is_usual(it)))
         };
         let sides = match self.kind {
-            PairKind::Retry => [trial.has_succeeded(B); 2],
+            PairKind::Retry => [trial.is_acknowledged(); 2],
+            // B may find that A has already done what it wanted.
+            PairKind::StalePage(_) => [true, false],
             _ => [A, B].map(|side| !self.kind.has_two_orders() || !is_rejected(side)),
         };
         sides.contains(&false).then_some(Schedule::Only(sides))
@@ -163,6 +237,32 @@ impl References {
         self.mask().unstable.into_iter().filter(|it| it.0 != FactKind::Duplicate).map(|it| it.1)
     }
 
+    /// What differs between the first two references, unless it may be a generated value. That is
+    /// the number of rows or calls, or a word that `earlier` facts have too, such as a status.
+    pub(crate) fn disagreement(&self, earlier: &[Fact]) -> Option<String> {
+        let [(_, one), (_, other), ..] = &self.trials[..] else { return None };
+        let outline = |trial: &Trial| {
+            let mut view = View::new();
+            for Fact { subject, fields, .. } in
+                trial.facts.iter().filter(|it| it.subject.0 <= FactKind::Called)
+            {
+                let is_known = |word: &str| earlier.iter().any(|fact| fact.mentions(word));
+                let words =
+                    fields.iter().filter(|(_, values)| is_word(values) && is_known(&values[0]));
+                view.entry(subject.clone()).or_default().push(Fields::from_iter(
+                    words.map(|(field, word)| (field.clone(), word.clone())),
+                ));
+            }
+            view.values_mut().for_each(|rows| rows.shared_sort());
+            view
+        };
+
+        let (one, other) = (outline(one), outline(other));
+        let Contrast { subject, actual, serial, .. } =
+            contrast(differing(&one, &other).first()?, &one, &other);
+        Some(format!("{subject} gets {actual} or {serial}"))
+    }
+
     /// Whether the references have facts, but none that can be compared.
     pub(crate) fn is_all_unstable(&self) -> bool {
         let mask = self.mask();
@@ -172,15 +272,14 @@ impl References {
 
     fn is_void(&self, trial: &Trial) -> bool {
         match self.kind {
-            // The service did without the lost call, or the hold made it time out.
-            PairKind::Retry => trial.replies[B].is_none(),
+            // The call never came, or the hold made the service time out.
             PairKind::Background => trial.held.is_none() || !trial.has_succeeded(A),
-            PairKind::Callback => trial.held.is_none(),
+            PairKind::Callback | PairKind::Retry => trial.held.is_none(),
             _ => false,
         }
     }
 
-    pub(super) fn mask(&self) -> Mask {
+    fn mask(&self) -> Mask {
         let twins = self.trials.iter().enumerate().filter_map(|(position, (schedule, trial))| {
             // It makes no difference which worker has done a job, even if it records its name.
             let (_, first) = self.trials[..position].iter().find(|(other, earlier)| {
@@ -269,7 +368,21 @@ fn distance(one: &View, other: &View) -> (usize, usize) {
     (subjects.iter().filter(|it| it.0 != FactKind::Read).count(), subjects.len())
 }
 
-pub(super) fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
+/// Such as `jobs.status is running instead of done`.
+fn wrong_value(subject: &Subject, actual: &View, expected: &View) -> Option<String> {
+    let ([row], [usual]) = (&actual.get(subject)?[..], &expected.get(subject)?[..]) else {
+        return None;
+    };
+
+    row.iter().filter(|_| subject.0 <= FactKind::Updated).find_map(|(field, values)| {
+        let (name, usual) = (format!("{}.{}{}", subject.1, field.0, field.1), usual.get(field)?);
+        let is_telling = values != usual && is_word(values) && is_word(usual);
+        (is_telling && secrecy(&field.0) == Secrecy::None)
+            .then(|| format!("{name} is {} instead of {}", values[0], usual[0]))
+    })
+}
+
+fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {
     let [actual, serial] = [actual, serial].map(|it| it.get(subject).map_or(&[][..], |it| it));
     let describe = |own: &[Fields], other: &[Fields]| {
         let noun = match subject.0 {

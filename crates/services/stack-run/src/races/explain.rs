@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::collect::{map_of, set_of};
-use splitbrain_stack_model::ids::CallId;
+use splitbrain_stack_model::ids::{CallId, Side};
 use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::protocol::{CallClass, DataEffect, Resource};
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
 
 use super::compare::{Difference, RESPONSES, status_text};
-use super::effects::SideEffect;
+use super::effects::repetition;
 use super::facts::FactKind;
-use super::points::Moment;
-use super::trial::{A, B, RESUME_MINUTES, Trial};
+use super::points::{Cut, Stage};
+use super::trial::{A, B, Trial};
 use crate::check::Failure;
 use crate::check::race::{Harm, Pattern, RACE_BURST, RACE_DATA, RACE_SUCCESS, Race, Store};
 use crate::record::footprint::{Footprint, is_redis, target};
@@ -46,13 +46,19 @@ pub(crate) fn failed_check(
     check: Failure,
     race: Failure,
     pair: &Pair,
-    names: &[String; 2],
+    (names, trial): (&[String; 2], &Trial),
+    is_in_sequence: bool,
 ) -> Failure {
     let mut failure = Failure { race: race.race, ..check };
-    let situation = situation(pair, names);
+    let mut situation = disturbance(pair, names, trial);
+    if is_in_sequence {
+        situation = situation.replace(" at once", " in a row").replace(" overlaps ", " precedes ");
+    }
+
     failure.finding.sentence = format!("{situation}, a check fails. {}", failure.finding.sentence);
     if let Some(race) = &mut failure.race {
         race.harm = race.harm.min(Harm::FailedCheck);
+        race.pattern = if is_in_sequence { Pattern::UNENFORCED_RULE } else { race.pattern };
     }
     failure
 }
@@ -68,36 +74,42 @@ fn sentence(
     if let Some(headline) = &difference.headline {
         return headline.clone();
     }
-    let request = &names[A];
-    let failed = trial.held.as_ref().map(|(_, call, _)| &record.calls[*call].kind.signature);
-    let failed = failed.map(ToString::to_string).unwrap_or_default();
-    if difference.id == RACE_SUCCESS && has_crashed(trial) {
-        return format!(
-            "when a worker crashes, the job that {request} has accepted is stuck: \
-             {RESUME_MINUTES} minutes after the restart, its {failed} has not been sent"
-        );
-    }
-    if difference.id == RACE_SUCCESS {
-        let status = trial.replies[A].as_ref().map_or(0, |reply| reply.status);
-        let result = match difference.subjects.first() {
-            Some((FactKind::Read, name)) => format!("{name} does not return its result"),
-            Some((FactKind::Called, _)) => "acts as if the money had moved".into(),
-            _ => "nothing is stored".into(),
-        };
-        return format!(
-            "{request} responds with {status} although its {failed} fails, and {result}"
-        );
-    }
-    let situation = match trial.cut.as_ref().map(|cut| cut.moment) {
-        Some(Moment::Acceptance) => format!("when {request} loses the response to its {failed}"),
-        Some(Moment::Response) => format!("when {request} is retried after its response is lost"),
-        Some(Moment::Background) => format!("when the background work of {request} fails halfway"),
-        Some(Moment::Crash) => format!("when a worker crashes during the job of {request}"),
-        _ => situation(pair, names),
-    };
+
+    let situation = disturbance(pair, names, trial);
+    let effect = effect(record, trial, difference);
     match difference.repeated_effect().filter(|_| difference.error.is_none()) {
-        Some(name) => format!("{} {situation}", SideEffect::repetition(name)),
-        None => format!("{situation}, {}", effect(record, trial, difference)),
+        Some(name) => format!("{} {situation}", repetition(name)),
+        None if trial.has_background_fault() && difference.id == RACE_SUCCESS => {
+            format!("{situation}, the job is never finished: {effect}")
+        }
+        None => format!("{situation}, {effect}"),
+    }
+}
+
+fn disturbance(pair: &Pair, names: &[String; 2], trial: &Trial) -> String {
+    match (&trial.cut, &trial.replies) {
+        (Some(cut), [Some(reply), None]) if cut.stage != Stage::Background => {
+            format!("when {} responds with {} although {}", names[A], reply.status, fault(cut))
+        }
+        (Some(cut), _) if cut.stage == Stage::Background => {
+            format!(
+                "when the background work of {} is interrupted because {}",
+                names[A],
+                fault(cut)
+            )
+        }
+        (Some(cut), _) => format!("when {} is retried after {}", names[A], fault(cut)),
+        (None, _) => situation(pair, names),
+    }
+}
+
+fn fault(cut: &Cut) -> String {
+    let call = &cut.name;
+    match (cut.stage, cut.point.sender) {
+        _ if cut.is_crash => format!("a crash prevents its {call}"),
+        (Stage::Response, _) => "its response is lost".into(),
+        (_, Side::Callee) => format!("the response to its {call} is lost"),
+        (_, Side::Caller) => format!("its {call} fails"),
     }
 }
 
@@ -107,6 +119,10 @@ pub fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
         PairKind::Timers => format!("two instances pick up the work from {a} at once"),
         PairKind::Background => format!("the background work of {a} starts early"),
         PairKind::Twice => format!("{a} is sent twice at once"),
+        PairKind::Reload => format!("{a} is reloaded"),
+        PairKind::StalePage(_) => {
+            format!("two users load the same page, and then send {a} in turn")
+        }
         PairKind::Callback => format!("{b} arrives before {a} has finished"),
         PairKind::SharedObject(_) => format!("two users send {a} for the same object at once"),
         PairKind::Users | PairKind::SameObject if a == b => format!("two users send {a} at once"),
@@ -148,7 +164,15 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         });
         return format!("{who} gets {}", status_text(error.status));
     }
-    match difference.subjects.first() {
+    if let Some(value) = difference.wrong_value.as_ref().filter(|_| trial.cut.is_some()) {
+        return value.clone();
+    }
+
+    let is_lost = difference.id == RACE_SUCCESS;
+    let read = difference.subjects.iter().find(|(kind, _)| is_lost && *kind == FactKind::Read);
+    match read.or(difference.subjects.first()) {
+        Some((FactKind::Read, name)) if is_lost => format!("{name} does not return its result"),
+        Some((FactKind::Called, name)) if is_lost => format!("it acts as if {name} had succeeded"),
         None => "both succeed, although only one should".into(),
         Some((FactKind::Read, name)) => format!("{name} returns different data"),
         Some((FactKind::Called, name)) => format!("the calls to {name} differ"),
@@ -270,21 +294,19 @@ fn overwrites_its_read(record: &Record, trial: &Trial) -> bool {
         || is_redis(write) && reads.any(|read| read.resource == write.resource && has_found(read))
 }
 
-fn has_crashed(trial: &Trial) -> bool {
-    trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::Crash)
-}
-
 fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
-    let ignores_key = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::Response);
-    let follows_effect = trial.cut.as_ref().is_some_and(|cut| cut.moment == Moment::AfterEffect);
-    match difference.repeated_effect() {
-        _ if difference.id == RACE_SUCCESS && has_crashed(trial) => Pattern::STUCK_JOB,
-        _ if difference.id == RACE_SUCCESS => Pattern::SWALLOWED_ERROR,
-        Some(SEND) => Pattern::REPEATED_EMAIL,
-        Some(_) => Pattern::REPEATED_CALL,
-        None if ignores_key => Pattern::IGNORED_KEY,
-        None if follows_effect => Pattern::UNRECORDED_EFFECT,
-        None => Pattern::PARTIAL_WRITE,
+    let Some(cut) = &trial.cut else { return Pattern::PARTIAL_WRITE };
+    let is_lost = difference.id == RACE_SUCCESS;
+
+    match (difference.repeated_effect(), cut.stage) {
+        (Some(SEND), _) => Pattern::REPEATED_EMAIL,
+        (Some(_), _) => Pattern::REPEATED_CALL,
+        (None, Stage::Background) if is_lost => Pattern::STUCK_JOB,
+        (None, Stage::Background) => Pattern::REPEATED_JOB,
+        _ if is_lost => Pattern::SWALLOWED_ERROR,
+        (None, Stage::Response) if cut.has_key => Pattern::IGNORED_KEY,
+        (None, Stage::AfterEffect) => Pattern::UNRECORDED_EFFECT,
+        _ => Pattern::PARTIAL_WRITE,
     }
 }
 
@@ -311,10 +333,12 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         (PairKind::Timers, _) => Pattern::UNCLAIMED_WORK,
         (PairKind::Background, _) => Pattern::JOB_BEFORE_COMMIT,
         (PairKind::Callback, _) => Pattern::EARLY_WEBHOOK,
+        (PairKind::Reload, _) => Pattern::UNSAFE_READ,
+        (PairKind::StalePage(_), _) => Pattern::STALE_PAGE,
         (PairKind::Lag, _) => Pattern::STALE_REPLICA,
         (PairKind::Redelivery, _) => Pattern::REPEATED_WEBHOOK,
         (PairKind::Retry, _) => pattern_of_cut(trial, difference),
-        (PairKind::Burst, _) => Pattern::POOL_DEADLOCK,
+        (PairKind::Burst, _) if difference.id == RACE_BURST => Pattern::POOL_DEADLOCK,
         (PairKind::Days(_), _) if difference.is_on_each_instance => Pattern::UNCLAIMED_DAY,
         (PairKind::Days(_), _) => Pattern::CLOCK_CHANGE,
         (_, Some(pattern)) => pattern,

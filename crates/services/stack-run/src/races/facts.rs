@@ -19,6 +19,7 @@ pub(super) const CHANGE: &str = "+";
 /// The same for the length of an array, which matters even if its items are masked.
 const LENGTH: &str = ".length";
 const MILLION: i64 = 1_000_000;
+const DATE_LENGTH: usize = "2024-03-31".len();
 const DEPTH_MAX: usize = 12;
 
 pub type Row = Map<String, Value>;
@@ -30,6 +31,9 @@ pub(super) type Fields = BTreeMap<Field, Vec<String>>;
 pub struct Fact {
     pub subject: Subject,
     pub(super) fields: Fields,
+    /// The round times among its fields, such as that of an appointment. Only their dates are
+    /// compared, and whether two rows share one.
+    pub(super) times: Vec<(Field, String)>,
 }
 
 /// A kind of fact, and the name of its table or request.
@@ -40,7 +44,7 @@ pub enum FactKind {
     Inserted,
     Updated,
     Deleted,
-    /// Several new rows have the same value in a masked column.
+    /// Several rows have been given the same value in a masked column.
     Duplicate,
     Called,
     Read,
@@ -124,7 +128,7 @@ fn masked_time((column, path): &Field, text: &str) -> Option<String> {
     if let [b'0'..=b'9', _, _, _, b'-', _, _, b'-', _, _, b' ' | b'T', _, _, b':', ..] =
         text.as_bytes()
     {
-        return Some(format!("{} {MASKED}", &text[..10]));
+        return Some(format!("{} {MASKED}", &text[..DATE_LENGTH]));
     }
     let whole = text.split('.').next().filter(|it| it.parse::<u64>().is_ok())?;
     let is_named =
@@ -133,6 +137,25 @@ fn masked_time((column, path): &Field, text: &str) -> Option<String> {
     let is_time = [13, 16, 19].contains(&whole.len())
         || whole.len() == 10 && (text != whole || is_named(&TIMES));
     (is_recent && is_time || is_named(&DURATIONS)).then(|| MASKED.into())
+}
+
+/// The times on a multiple of five minutes, which a person has chosen and no clock has measured.
+fn round_times(row: &Row) -> Vec<(Field, String)> {
+    let is_round = |time: &&str| {
+        let Some((_, [b' ' | b'T', _, _, b':', _, b'0' | b'5', rest @ ..])) =
+            time.as_bytes().split_at_checked(DATE_LENGTH)
+        else {
+            return false;
+        };
+        let mut seconds = rest.iter().take_while(|byte| !b"+-Z ".contains(byte));
+        time.is_ascii() && seconds.all(|byte| b":.0".contains(byte))
+    };
+
+    let mut times = Vec::from_iter(row.iter().filter_map(|(column, value)| {
+        Some(((column.clone(), String::new()), value.as_str().filter(is_round)?.to_owned()))
+    }));
+    times.shared_sort();
+    times
 }
 
 /// How much a masked number has changed, if that cannot be due to timing: a duration has been
@@ -164,7 +187,7 @@ pub(super) fn decimal(millionths: i128) -> String {
 
 impl Fact {
     pub fn new(kind: FactKind, name: &str, row: &Row, ids: &Ids) -> Self {
-        Self { subject: (kind, name.into()), fields: ids.fields(row) }
+        Self { subject: (kind, name.into()), fields: ids.fields(row), times: round_times(row) }
     }
 
     /// The key and the changed fields of a row. Returns `None` if only times have changed.
@@ -196,7 +219,9 @@ impl Fact {
         }
         fields.first_key_value()?;
         fields.extend(ids.fields(key));
-        Some(Self { subject: (FactKind::Updated, table.into()), fields })
+
+        let times = without(&round_times(rows[1]), &round_times(rows[0]));
+        Some(Self { subject: (FactKind::Updated, table.into()), fields, times })
     }
 
     /// A response's status, redirect and JSON. Pages change too freely to be compared.
@@ -230,28 +255,10 @@ impl Fact {
         self.fields.keys().any(|(column, _)| column != key).then_some(self)
     }
 
-    /// Whether it has a status such as `failed`, or a value in a field such as `last_error`.
-    pub(crate) fn records_failure(&self) -> bool {
-        const STEMS: [&str; 9] = [
-            "abort",
-            "cancel",
-            "declin",
-            "error",
-            "fail",
-            "reject",
-            "timeout",
-            "uncertain",
-            "unknown",
-        ];
-        const BLANKS: [&str; 4] = ["", "0", "false", "null"];
-        let is_failure = |text: &str| {
-            words(text).iter().any(|word| STEMS.iter().any(|stem| word.starts_with(stem)))
-        };
-        self.fields.iter().any(|((column, path), values)| {
-            let is_named = is_failure(column) || is_failure(path);
-            let mut values = values.iter().filter(|value| !BLANKS.contains(&value.as_str()));
-            values.any(|value| is_named || is_failure(value))
-        })
+    /// Whether it has this value, or a round time on the same date.
+    pub(crate) fn mentions(&self, value: &str) -> bool {
+        self.values().any(|own| own == value)
+            || self.times.iter().any(|(_, time)| value.starts_with(&time[..DATE_LENGTH]))
     }
 
     pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
@@ -263,6 +270,16 @@ impl Fact {
         let changes = self.fields.iter().filter(|((_, path), _)| path == CHANGE);
         changes.filter_map(|((column, _), values)| Some((&**column, millionths(values.first()?)?)))
     }
+}
+
+/// Whether a field has one short word, all in the same case.
+pub(super) fn is_word(values: &[String]) -> bool {
+    const LENGTH_MAX: usize = 14;
+
+    let [value] = values else { return false };
+    let letters = || value.chars().filter(|letter| *letter != '_');
+    let has_one_case = letters().all(char::is_lowercase) || letters().all(char::is_uppercase);
+    (1..=LENGTH_MAX).contains(&value.len()) && has_one_case && value != "null"
 }
 
 /// The difference of two sorted multisets.

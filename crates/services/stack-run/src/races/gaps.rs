@@ -15,12 +15,12 @@ pub enum Gap {
     MissedCall,
     Retry,
     ReadBack,
+    Page,
     Burst,
     FullPool,
     DailyJob,
     Resume,
     Crash,
-    QuietJob,
     LateWork,
     MissedWorker,
 }
@@ -75,14 +75,10 @@ impl Gap {
             }
             Self::Retry => format!("failed calls of {requests}: the request could not be repeated"),
             Self::Resume => format!(
-                "whether the job of {requests} is resumed after a crash: the trial could not wait \
-                 long enough. Use a shorter lease, or poll less often"
+                "whether the work of {requests} is finished after a fault: the services are too \
+                 busy to wait for it. Poll less often"
             ),
-            Self::Crash => format!("a crash during the job of {requests}: `survives` rules it out"),
-            Self::QuietJob => format!(
-                "whether the job of {requests} is resumed after a crash: it has no side effect to \
-                 wait for"
-            ),
+            Self::Crash => format!("a crash during {requests} or its job: `survives` rules it out"),
             Self::LateWork => format!(
                 "failures around {requests}: it comes too long after its request. Raise `settle` \
                  under [test]"
@@ -97,6 +93,10 @@ impl Gap {
             Self::ReadBack => format!(
                 "whether {requests} has done its work when it succeeds despite a failed call: no \
                  request reads the result back as JSON"
+            ),
+            Self::Page => format!(
+                "whether {requests} has done its work when it succeeds despite a failed call: its \
+                 page or redirect may show an error"
             ),
             Self::Burst => format!("a burst of {requests}: the requests were rejected"),
             Self::FullPool => format!(

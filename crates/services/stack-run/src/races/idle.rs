@@ -17,7 +17,7 @@ pub(crate) enum Scope {
     Directory,
 }
 
-pub(crate) fn finds_something(call: &Call) -> bool {
+fn finds_something(call: &Call) -> bool {
     call.response.as_ref().is_some_and(|response| !response.is_empty())
 }
 

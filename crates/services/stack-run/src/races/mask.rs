@@ -1,7 +1,7 @@
 //! Learns which fields differ between two runs of the same serial order, and hides them.
 //!
 //! A masked field still shows whether it is null, which of the trial's IDs it contains, and whether
-//! two new rows share its value.
+//! two rows have been given the same value.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,30 +50,53 @@ impl Mask {
 
     pub(super) fn view(&self, facts: &[Fact]) -> View {
         let (mut view, mut seen, unknown) = (View::new(), BTreeSet::new(), Learned::default());
-        for Fact { subject, fields } in
-            facts.iter().filter(|it| !self.unstable.contains(&it.subject))
-        {
-            let Learned { masked, is_regular } = self.subjects.get(subject).unwrap_or(&unknown);
-            let (all_regular, mut shown) = (is_regular.values().all(|it| *it), Fields::new());
-            for (field, values) in fields {
-                if !is_regular.get(&field.0).unwrap_or(&all_regular) {
-                    continue;
-                }
-                if !masked.contains(field) {
-                    shown.insert(field.clone(), values.clone());
-                } else if !field.1.ends_with(CHANGE) {
-                    shown.insert(field.clone(), vec![hide(values)]);
-                    if subject.0 == FactKind::Inserted && !seen.insert((subject, field, values)) {
-                        let name = format!("{}.{}{}", subject.1, field.0, field.1);
-                        view.entry((FactKind::Duplicate, name)).or_default().push(Fields::new());
-                    }
+
+        for fact in facts.iter().filter(|it| !self.unstable.contains(&it.subject)) {
+            let learned = self.subjects.get(&fact.subject).unwrap_or(&unknown);
+            let (shown, hidden) = learned.split(fact);
+            view.entry(fact.subject.clone()).or_default().push(shown);
+
+            let (kind, name) = &fact.subject;
+            let is_written = fact.is_file() || *kind < FactKind::Deleted;
+            for (field @ (column, path), value) in hidden.into_iter().filter(|_| is_written) {
+                if !seen.insert((name, field, value)) {
+                    let duplicate = (FactKind::Duplicate, format!("{name}.{column}{path}"));
+                    view.entry(duplicate).or_default().push(Fields::new());
                 }
             }
-            view.entry(subject.clone()).or_default().push(shown);
         }
+
         view.retain(|subject, _| !self.unstable.contains(subject));
         view.values_mut().for_each(|it| it.shared_sort());
         view
+    }
+}
+
+impl Learned {
+    /// The fields of a fact as they are compared, and the values that this hides.
+    fn split<'f>(&self, fact: &'f Fact) -> (Fields, Vec<(&'f Field, &'f String)>) {
+        let all_regular = self.is_regular.values().all(|it| *it);
+        let mut shown = Fields::new();
+        let mut hidden = Vec::from_iter(fact.times.iter().map(|(field, time)| (field, time)));
+
+        for (field @ (column, path), values) in &fact.fields {
+            if !self.is_regular.get(column).unwrap_or(&all_regular) {
+                continue;
+            }
+            if !self.masked.contains(field) {
+                shown.insert(field.clone(), values.clone());
+            } else if !path.ends_with(CHANGE) {
+                shown.insert(field.clone(), vec![hide(values)]);
+
+                // Two counters that each move as they should may well meet.
+                let change = (column.clone(), format!("{path}{CHANGE}"));
+                let is_counter =
+                    fact.fields.contains_key(&change) && !self.masked.contains(&change);
+                let values = values.iter().filter(|it| *it != "null" && !it.ends_with(MASKED));
+                hidden.extend(values.filter(|_| !is_counter).map(|value| (field, value)));
+            }
+        }
+        (shown, hidden)
     }
 }
 
@@ -83,7 +106,7 @@ pub(super) fn differing(one: &View, other: &View) -> BTreeSet<Subject> {
 
 fn values(facts: &[Fact]) -> BTreeMap<&Subject, BTreeMap<&Field, BTreeSet<&Vec<String>>>> {
     let mut all = BTreeMap::<_, BTreeMap<_, BTreeSet<_>>>::new();
-    for Fact { subject, fields } in facts {
+    for Fact { subject, fields, .. } in facts {
         for (field, values) in fields {
             all.entry(subject).or_default().entry(field).or_default().insert(values);
         }

@@ -35,7 +35,7 @@ fn has_credentials(steps: &[Step], position: usize) -> bool {
 }
 
 /// The first and the last of the earlier steps that create something which this one works on.
-pub(super) fn creators(steps: &[Step], position: usize) -> Vec<usize> {
+pub(crate) fn creators(steps: &[Step], position: usize) -> Vec<usize> {
     let step = &steps[position];
     if step.webhook.is_some() || has_credentials(steps, position) {
         return Vec::new();

@@ -1,6 +1,7 @@
 //! Chooses the pairs to try.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::System;
@@ -28,8 +29,7 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
         } else {
             Vec::from_iter(step.writes_logs.then_some(PairKind::Twice))
         };
-        let may_deadlock = step.burst_point.is_some() && (step.writes || step.nests_calls);
-        if may_deadlock && !step.request.is_stream {
+        if (step.writes || step.nests_calls) && !step.request.is_stream {
             own.push(PairKind::Burst);
         }
         for (kind, b) in own.into_iter().map(|it| (it, a)).chain(with_others(steps, a)) {
@@ -39,9 +39,10 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
     }
     pairs.sort_by_cached_key(|pair| {
         let step = &steps[pair.steps[A]];
-        let is_double_click = pair.kind == PairKind::Twice && step.writes;
+        // A job that can miss its data also spoils the references of the other pairs.
+        let is_urgent = matches!(pair.kind, PairKind::Background | PairKind::Twice) && step.writes;
         let is_risky_burst = pair.kind == PairKind::Burst && step.nests_calls;
-        (!is_double_click, pair.kind.clone(), !is_risky_burst, Reverse(step.reach()))
+        (!is_urgent, pair.kind.clone(), !is_risky_burst, Reverse(step.reach()))
     });
     pairs
 }
@@ -61,14 +62,26 @@ pub(crate) fn later_reads(system: &System, steps: &[Step], pair: &Pair, side: us
         return Vec::new();
     }
     let own = pair.steps[side];
+    let webhooks = steps[own + 1..].iter().take_while(|step| is_retry && step.webhook.is_some());
+    let causes = Vec::from_iter(pair.steps.iter().map(|step| &steps[*step]).chain(webhooks));
+
     let reads = (own..steps.len()).chain(0..own).filter(|&read| {
         steps[read].client == steps[own].client
-            && pair.steps.iter().any(|other| steps[read].observes(&steps[*other]))
+            && causes.iter().any(|cause| steps[read].observes(cause))
             && !system.races.ignores(&steps[read].name)
     });
     let (json, pages): (Vec<_>, Vec<_>) = reads.partition(|read| steps[*read].returns_json);
     let pages = pages.into_iter().take(if is_retry { 0 } else { PAGE_READS_MAX });
     json.into_iter().take(JSON_READS_MAX).chain(pages).collect()
+}
+
+/// The tables that the requests outside of a pair read.
+pub(crate) fn used_tables(steps: &[Step], pair: &Pair) -> BTreeSet<String> {
+    let others = steps.iter().filter(|step| step.name != steps[pair.steps[A]].name);
+    let names = others.flat_map(|Step { footprint, consulted, .. }| {
+        footprint.touched.difference(&footprint.written).chain(consulted)
+    });
+    names.cloned().collect()
 }
 
 /// The steps that a pair's trials send once its users have arrived.
@@ -116,6 +129,8 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
     let is_personal =
         (has_login || has_identity) && !step.request.is_once && step.webhook.is_none();
     kinds.extend(is_personal.then_some(PairKind::SameObject));
+    kinds.extend((step.request.method == "GET").then_some(PairKind::Reload));
+    kinds.extend(step.outdated_page.map(PairKind::StalePage));
     kinds.extend(step.reads_replica.then_some(PairKind::Lag));
     kinds.extend(step.webhook.map(|_| PairKind::Redelivery));
     kinds.extend((step.calls > 0).then_some(PairKind::Retry));
@@ -188,7 +203,7 @@ fn starts(steps: &[Step], kind: &PairKind, sides: [&Step; 2]) -> Vec<Start> {
     let first_use_differs = shape(&sides[0].facts[0]) != shape(&sides[0].facts[1]);
     if sides.iter().any(is_spent) {
         vec![Start::Initial]
-    } else if *kind == PairKind::Burst {
+    } else if matches!(kind, PairKind::Burst | PairKind::Retry) {
         vec![Start::Current]
     } else if sides.iter().any(is_cached)
         || first_use_differs

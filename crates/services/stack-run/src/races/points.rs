@@ -1,7 +1,5 @@
 //! The points at which a trial can interrupt a request, and those that matter for a race.
 
-use std::collections::BTreeSet;
-
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::ids::{CallId, Side};
 use splitbrain_stack_model::protocol::Flow;
@@ -15,36 +13,32 @@ pub struct Point {
     pub kind: CallKind,
     pub sender: Side,
     pub skip: usize,
+    pub is_file_operation: bool,
 }
 
-/// A call that a trial makes fail.
+/// A fault in a trial. The request or response at its point is lost.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Cut {
     pub(crate) point: Point,
-    pub(crate) moment: Moment,
-    /// The names of the side effects that no retry may repeat.
-    pub(crate) once: BTreeSet<String>,
+    /// What a report calls the call.
+    pub(crate) name: String,
+    pub(crate) stage: Stage,
+    /// Whether the caller is killed too.
+    pub(crate) is_crash: bool,
+    /// Whether the service cannot know afterwards that it has sent a message.
+    pub(crate) leaves_doubt: bool,
     /// Whether the request has an idempotency key, so that sending it twice must change nothing.
     pub(crate) has_key: bool,
 }
 
-/// What a cut loses. They are tried in this order, which starts with the most harmful.
+/// How far a request has got. Faults are tried in this order, which starts with the most harmful.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Moment {
-    /// A write that follows a side effect.
+pub(crate) enum Stage {
     AfterEffect,
-    /// A stub's response to a side effect.
-    Acceptance,
-    /// The response to the client.
     Response,
-    /// A call or response in the request's background work.
     Background,
-    /// Any other call that follows a commit.
     AfterCommit,
-    /// A call before anything has been committed.
     Early,
-    /// The last side effect of the background work, along with the worker itself.
-    Crash,
 }
 
 /// Where to hold a request with these calls, starting with the most promising point. A hold only
@@ -98,5 +92,5 @@ pub fn holds(record: &Record, ids: &[CallId], other: Option<&Footprint>) -> Vec<
 pub(super) fn point_at(record: &Record, ids: &[CallId], at: usize, sender: Side) -> Point {
     let kind = record.calls[ids[at]].kind.clone();
     let skip = ids[..at].iter().filter(|it| record.calls[**it].kind == kind).count();
-    Point { kind, sender, skip }
+    Point { kind, sender, skip, is_file_operation: record.calls[ids[at]].is_file_operation() }
 }

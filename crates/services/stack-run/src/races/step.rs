@@ -42,6 +42,8 @@ pub struct Step {
     pub background: Option<Background>,
     /// The captures whose values came from a stub, each with its JSON pointer in that response.
     pub(crate) from_stub: Vec<(String, String)>,
+    /// An earlier step whose page offers something that this one takes away.
+    pub(crate) outdated_page: Option<usize>,
     pub(crate) reads_replica: bool,
     /// The stores without tables that it writes to, each with the names of what it writes.
     pub(crate) uncompared: BTreeMap<Uncompared, BTreeSet<String>>,

@@ -19,6 +19,7 @@ use splitbrain_stack_model::config::{Dialect, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 
 use super::facts::{Fact, FactKind, Ids, Row, without};
+use super::outline::TableOutline;
 use crate::record::snapshot::words;
 
 /// The schema that holds splitbrain's own tables.
@@ -126,6 +127,15 @@ impl Table {
             .iter()
             .map(|it| format!("{}.{}", self.name, it.name))
             .chain([self.name.clone()])
+    }
+
+    pub(crate) fn outline(&self) -> TableOutline {
+        let keys = self.columns.iter().filter(|column| column.is_key);
+        TableOutline {
+            sql: self.sql.clone(),
+            columns: self.columns.iter().map(|it| (it.name.clone(), it.sql.clone())).collect(),
+            keys: keys.map(|column| column.name.clone()).collect(),
+        }
     }
 
     pub(crate) fn is_sqlite(&self) -> bool {

@@ -39,7 +39,8 @@ fn trial(statuses: [u16; 2], rows: &Value) -> Trial {
 fn references(statuses: [u16; 2], runs: &Value) -> References {
     let trials =
         runs.as_array().unwrap().iter().map(|it| (Schedule::Serial(A), trial(statuses, it)));
-    References { kind: PairKind::Users, trials: trials.collect() }
+    let (request, used_tables) = Default::default();
+    References { kind: PairKind::Users, request, used_tables, trials: trials.collect() }
 }
 
 #[test]
@@ -67,6 +68,33 @@ fn a_mask_hides_noise_but_not_a_race() {
         let report = &difference.contrasts[0].actual;
         assert!(report.contains(case[3].as_str().unwrap()), "{case}: {report}");
     }
+}
+
+#[test]
+fn a_mask_keeps_the_values_that_two_rows_share() {
+    let updates = |labels: [u32; 2]| json!(labels.map(|it| json!([{"n": null}, {"n": it}])));
+    let lines = |[one, other]: [u32; 2]| json!([[{"words": [1]}, {"words": [1, one, other]}]]);
+    let slots = |hours: [u32; 2]| {
+        json!(hours.map(|hour| json!({"at": format!("2030-03-02 {hour}:30:00+00")})))
+    };
+
+    for rows in [&updates as &dyn Fn([u32; 2]) -> Value, &lines, &slots] {
+        let references = references([200; 2], &json!([rows([11, 12]), rows([13, 14])]));
+        assert!(references.compare(&trial([200; 2], &rows([16, 15]))).is_none());
+
+        let difference = references.compare(&trial([200; 2], &rows([15, 15]))).expect("a race");
+        assert_eq!(difference.subjects[0].0, FactKind::Duplicate);
+    }
+}
+
+#[test]
+fn references_disagree_about_a_status_but_not_about_an_id() {
+    let earlier = trial([200; 2], &json!([{"code": "ABC", "is": "done"}])).facts;
+    let disagreement = |runs| references([200; 2], &runs).disagreement(&earlier);
+
+    assert_eq!(disagreement(json!([[{"code": "QXZ"}], [{"code": "PTA"}]])), None);
+    assert!(disagreement(json!([[{"is": "done"}], [{"is": "queued"}]])).unwrap().contains("done"));
+    assert!(disagreement(json!([[{"id": 1}], []])).unwrap().contains("0 new rows"));
 }
 
 #[test]

@@ -8,9 +8,11 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::ids::{CallId, ProgramId};
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Suspect};
 
-use super::facts::{Fact, Subject};
+use super::effects::Effect;
+use super::facts::Fact;
 use super::gaps::Gaps;
-use super::points::{self, Cut, Point};
+use super::outline::Outline;
+use super::points::{self, Cut, Point, Stage};
 use crate::check::race::{Harm, RACE_ERROR};
 use crate::record::Record;
 use crate::record::footprint::Footprint;
@@ -26,6 +28,8 @@ pub(crate) enum Schedule {
     Spaced(usize),
     /// Only these sides, for comparison with a trial that rejected the others.
     Only([bool; 2]),
+    /// A, and only then does B load its page.
+    InTurn,
     /// A, with the workers held back until it has responded.
     WorkersWait,
     /// This side is held while the other runs.
@@ -70,30 +74,20 @@ pub struct Trial {
     /// The side and call that were held or cut, and when.
     pub(crate) held: Option<(usize, CallId, Range<u64>)>,
     pub(crate) cut: Option<Cut>,
-    /// What became of the job, if its worker was crashed.
-    pub(crate) job: Option<JobFate>,
-    /// Whether the worker was in the middle of other work at that crash.
-    pub(crate) has_interrupted_more: bool,
+    /// Whether the service went on to write something in the attempt that the fault has hit.
+    pub(crate) has_reacted: bool,
+    /// The words in the services' writes, or in those after the fault if there is one.
+    pub(crate) written_words: BTreeSet<String>,
+    /// What each call to a stub does, by its name.
+    pub(crate) effects: BTreeMap<String, Effect>,
+    /// Whether the services were too busy to wait for its background work.
+    pub(crate) is_cut_short: bool,
     pub entries: Range<usize>,
     /// Its position among all trials of the run.
     pub number: u64,
     /// Whether it started from rewound data, instead of from new users.
     pub(crate) is_rewound: bool,
 }
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum JobFate {
-    Resumed,
-    /// Its call was not made again, but a service has changed its data since, as if to give up.
-    Handled,
-    /// Nothing has touched it in [`RESUME_MINUTES`].
-    Abandoned,
-    /// The services make too many calls to wait that long.
-    Unknown,
-}
-
-/// How long a queue may take to notice that a job's worker is gone.
-pub(crate) const RESUME_MINUTES: u64 = 10;
 
 /// A suspect, as the trials have seen it.
 #[derive(Clone)]
@@ -164,6 +158,8 @@ pub struct Trials {
     pub reported: Option<u64>,
     /// The suspects that Ctrl-C kept from being confirmed.
     pub unconfirmed: Vec<String>,
+    /// What ordinary use writes, if the run was about that.
+    pub outline: Outline,
     pub notes: BTreeSet<String>,
     pub not_tested: BTreeSet<String>,
     /// The writes that no trial could compare. They make the test inconclusive.
@@ -283,8 +279,14 @@ impl Trial {
         self.replies[side].as_ref().is_some_and(Reply::is_success)
     }
 
-    pub(super) fn has_fact_about(&self, subject: &Subject) -> bool {
-        self.facts.iter().any(|fact| fact.subject == *subject)
+    /// Whether the last attempt has clearly succeeded. A page or a redirect may show an error.
+    pub(crate) fn is_acknowledged(&self) -> bool {
+        let last = self.replies.iter().flatten().next_back();
+        last.is_some_and(|reply| (200..300).contains(&reply.status) && !reply.is_page)
+    }
+
+    pub(crate) fn has_background_fault(&self) -> bool {
+        self.cut.as_ref().is_some_and(|cut| cut.stage == Stage::Background)
     }
 
     pub(crate) fn is_throttled(&self) -> bool {
@@ -334,6 +336,8 @@ impl Trial {
 }
 
 impl Schedule {
+    pub(crate) const ONCE: Self = Self::Only([true, false]);
+
     /// The schedules whose results are correct by definition.
     pub(crate) fn references(kind: &PairKind) -> Vec<Self> {
         match kind {
@@ -341,7 +345,9 @@ impl Schedule {
             PairKind::Background => vec![Self::WorkersWait],
             PairKind::Callback | PairKind::Lag => vec![Self::Serial(A)],
             PairKind::Redelivery => vec![Self::Redelivered(None)],
-            PairKind::Retry => vec![Self::Only([true, false]), Self::Serial(A)],
+            PairKind::Retry => vec![Self::ONCE, Self::Serial(A)],
+            PairKind::Reload => vec![Self::ONCE],
+            PairKind::StalePage(_) => vec![Self::InTurn],
             // If the service rejects a made-up request, one trial is enough to find out.
             kind if kind.is_guess() => vec![Self::Serial(B), Self::Serial(A)],
             _ => vec![Self::Serial(A), Self::Serial(B)],
@@ -361,6 +367,7 @@ impl Schedule {
             PairKind::Background | PairKind::Callback => {
                 everywhere().map(|it| Self::Held(A, it)).collect()
             }
+            PairKind::Reload | PairKind::StalePage(_) => vec![Self::Serial(A)],
             PairKind::Lag => vec![Self::Lagging],
             PairKind::Redelivery => [1, usize::MAX].map(Some).map(Self::Redelivered).into(),
             _ => Self::overlaps(record, pair, references),

@@ -17,6 +17,7 @@ pub(super) mod setup;
 mod short_run;
 mod startup;
 mod tasks;
+mod waiting;
 pub(super) mod warm_up;
 mod workload;
 
@@ -42,7 +43,12 @@ pub fn run(
     let mut run = new_run(environment, backend, recipe);
     let (mut snapshots, mut trials) = (Vec::new(), Trials::default());
     let outcome = if recipe.races.has_trials() {
-        races::run_trials(&mut run).map(|it| trials = it)
+        races::run_trials(&mut run).map(|result| {
+            trials = result;
+            if recipe.probe == Probe::Learn {
+                probe::final_snapshot(&mut run, &mut snapshots);
+            }
+        })
     } else {
         run_phases(&mut run, &mut snapshots)
     };

@@ -14,11 +14,12 @@ use std::path::Path;
 use serde_json::Value;
 use splitbrain_core::SharedSort;
 use splitbrain_runner::read_text;
-use splitbrain_stack_model::config::{Check, Rule, System};
+use splitbrain_stack_model::config::{Check, Rule, System, Times};
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::Secrets;
+use splitbrain_stack_model::time::duration;
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::check::race::Contrast;
 use splitbrain_stack_run::run::RunResult;
@@ -199,6 +200,8 @@ impl Report<'_> {
                 "The result should be the same as {}. The likely pattern is {}. To fix it, {}.\n\n{}",
                 match self.trial_kind() {
                     Some(PairKind::Retry) => "without the failure",
+                    Some(PairKind::Reload) => "without the reload",
+                    Some(PairKind::StalePage(_)) => "when B loads the page after A has finished",
                     Some(PairKind::Days(_)) => "on any other day, with one instance",
                     _ => "when the requests run one after the other",
                 },
@@ -211,15 +214,17 @@ impl Report<'_> {
                 },
             );
         }
-        let Some(Check { name, rule, source, is_query, .. }) =
-            self.failure.check.map(|it| &self.system.checks[it])
-        else {
+        let Some(check) = self.failure.check else {
             return match self.failure.is_about_deploy() {
                 true => "The deploy should finish without failing or blocking requests.\n\n",
                 false => "The programs should keep running, and work again once the faults have ended.\n\n",
             }
             .into();
         };
+        self.expected_by(&self.system.checks[check])
+    }
+
+    fn expected_by(&self, Check { name, rule, source, is_query, .. }: &Check) -> String {
         let (kind, name) = (if *is_query { "query" } else { "command" }, span(name));
         let source = block(if *is_query { "sql" } else { "sh" }, &self.redact(source));
         match rule {
@@ -227,11 +232,23 @@ impl Report<'_> {
                 let result = if *is_query { "return no rows" } else { "succeed" };
                 format!("The check {name} expects this {kind} to {result}:\n\n{source}")
             }
-            Rule::Once { function, may_repeat, .. } => format!(
+            Rule::Responds(route, limit) => format!(
+                "The check {name} expects {} to respond within {}.\n\n",
+                span(&route.to_string()),
+                duration(*limit),
+            ),
+            Rule::Once { function, .. } if function.is_empty() => {
+                format!("The check {name} expects no effect to happen twice.\n\n{source}")
+            }
+            Rule::Once { function, times } => format!(
                 "The check {name} expects every acknowledged {} to take effect {} once. This {kind} \
                  lists the ones that took effect:\n\n{source}",
                 span(function),
-                if *may_repeat { "at least" } else { "exactly" },
+                match times {
+                    Times::ExactlyOnce => "exactly",
+                    Times::AtLeastOnce => "at least",
+                    Times::AtMostOnce => "at most",
+                },
             ),
             Rule::FollowedBy(expected) => format!(
                 "The check {name} expects {} to get a {} for every new value from this {kind}:\n\n{source}",
@@ -295,7 +312,10 @@ impl Report<'_> {
         if self.failure.race.is_some() {
             text += match self.trial_kind() {
                 Some(PairKind::Retry) => {
-                    "Then make the call in the timeline fail once, and retry the request if it gets an error."
+                    "Then cause the fault in the timeline once, and retry the request if it gets an error."
+                }
+                Some(PairKind::Reload | PairKind::StalePage(_)) => {
+                    "Then send the requests in the order of the timeline. They don't have to overlap."
                 }
                 Some(PairKind::Burst) => {
                     "Then send that many requests at once, from different users."

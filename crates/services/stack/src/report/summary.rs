@@ -305,8 +305,8 @@ impl<'a> Summary<'a> {
         let mut gaps = self.gaps_in_runs();
         if self.system.checks.is_empty() {
             let is_compared = self.trials.as_ref().is_some_and(|trials| trials.has_compared_data);
-            let when = if is_compared { " under faults" } else { "" };
-            gaps.push(format!("your data{when}: the file has no [checks]"));
+            let what = if is_compared { "rules of your own" } else { "your data" };
+            gaps.push(format!("{what}: the file has no [checks]"));
         }
         for client in &self.system.programs {
             let Some(Builtin::Client(list)) = &client.builtin else { continue };

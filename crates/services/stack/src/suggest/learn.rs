@@ -168,6 +168,7 @@ impl Learner<'_> {
                 || column.kind != ColumnType::Number
                     && value.len() >= 5
                     && value.contains(char::is_alphabetic)
+                    && !value.contains(' ')
         };
         self.has_grown(self.concurrent, &column.table)
             && all.difference(&old).filter(is_id).count() >= ROWS_MIN

@@ -189,16 +189,17 @@ impl<'a> Checks<'a> {
         }
         let printed = String::from_utf8_lossy(&own.stdout);
         Ok(match &check.rule {
-            Rule::Once { function, may_repeat } => {
+            Rule::Once { function, times } => {
                 if check.observes.is_some()
                     && let Some(why) =
                         world.observed.explain_absence(world.system, &world.record, function)
                 {
                     return Ok(CheckResult::Undecided(why));
                 }
-                check::once(world.system, &world.record, function, *may_repeat, &printed, &|id| {
-                    self.is_muted(Some(at), id)
-                })
+                let is_muted = &|id: &str| self.is_muted(Some(at), id);
+                let result =
+                    check::once(world.system, &world.record, function, *times, &printed, is_muted);
+                if function.is_empty() { result.named(&check.name) } else { result }
             }
             Rule::FollowedBy(expected) => self
                 .followed_by(world, at, expected, self.rows(at, host, &printed))

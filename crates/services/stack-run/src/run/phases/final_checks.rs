@@ -1,10 +1,11 @@
 //! Runs the checks at the end of a run, and retries those that may just be early.
 
 use splitbrain_core::{DiskLoss, SharedSort};
-use splitbrain_stack_model::config::Rule;
+use splitbrain_stack_model::config::{Rule, Times};
 use splitbrain_stack_model::ids::{CheckId, HostId};
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
+use super::waiting::{LONGEST_LEASE, doze};
 use crate::check::{self, CHECK, CheckResult, Failure, LOST};
 use crate::record::Call;
 use crate::run::coordinator::Run;
@@ -50,6 +51,12 @@ pub(super) fn check_all(run: &mut Run<'_>, is_down: bool) -> Result<(), Halt> {
         let head_start = if run.checks.failures.is_empty() { 0 } else { run.world.now() - start };
         let mut outcome = match (&check.rule, check.host) {
             (Rule::Model(model), _) => check::model(run.system, &run.world.record, model),
+            (Rule::Responds(route, limit), _) => check::response_time(
+                run.system,
+                (&run.world.record, 0),
+                &check.name,
+                (route, *limit),
+            ),
             (_, Some(host)) => repeat(run, at, host, head_start)?,
             (_, None) => continue,
         };
@@ -88,7 +95,8 @@ fn find_unattributed(run: &mut Run<'_>, at: CheckId, host: HostId) {
     let (check, printed) =
         (&run.system.checks[at], String::from_utf8_lossy(&run.world.output[host].stdout));
     let is_stub = run.system.program(host).builtin.is_some();
-    if matches!(check.rule, Rule::Once { may_repeat: false, .. })
+    if let Rule::Once { function, times: Times::ExactlyOnce | Times::AtMostOnce } = &check.rule
+        && !function.is_empty()
         && let Some(effect) = check::unattributed(&run.world.record, &printed, is_stub)
     {
         let text = format!("{}: a fault led to {effect}, which may be a duplicate", check.name);
@@ -105,7 +113,9 @@ pub(super) fn repeat(
 ) -> Result<CheckResult, Halt> {
     let (check, is_real) = (&run.system.checks[at], run.environment.is_real);
     let is_quick = run.environment.mode.is_quick || is_real && !run.faults.status().any_fired;
-    let default = if is_real { WITHIN_REAL } else { WITHIN_SIMULATED };
+    let simulated = if check.is_eventual { LONGEST_LEASE } else { WITHIN_SIMULATED };
+    let default = if is_real { WITHIN_REAL } else { simulated };
+    let may_be_late = check.is_eventual || check.within.is_some();
     let within = check.within.unwrap_or(if is_quick { WITHIN_QUICK } else { default });
     let (start, mut pause, mut last_failure) = (run.world.now(), PAUSE, 0);
     loop {
@@ -118,7 +128,7 @@ pub(super) fn repeat(
         match run.checks.evaluate(&run.world, at, host, run.faults.status())? {
             CheckResult::Failed(mut failure) if [CHECK, LOST].contains(&failure.id()) => {
                 if waited >= within || run.checks.is_muted(Some(at), failure.id()) {
-                    if check.within.is_none() && failure.id() == LOST {
+                    if !may_be_late && failure.id() == LOST {
                         failure.notes.push(format!(
                             "still missing after {}; to wait longer, set `within` on the check",
                             duration(within)
@@ -127,7 +137,7 @@ pub(super) fn repeat(
                     return Ok(CheckResult::Failed(failure));
                 }
             }
-            CheckResult::Passed if check.within.is_none() && last_failure >= WITHIN_QUICK => {
+            CheckResult::Passed if !may_be_late && last_failure >= WITHIN_QUICK => {
                 let [failed, passed] = [last_failure, waited].map(duration);
                 let text = format!(
                     "{} was still failing after {failed}, but passed after {passed}. To treat \
@@ -146,7 +156,11 @@ pub(super) fn repeat(
         {
             run.world.switch_hooks(false);
         }
-        run.advance(pause.min(within - waited))?;
+        if check.is_eventual && waited >= WITHIN_SIMULATED {
+            doze(run, pause.min(within - waited), usize::MAX)?;
+        } else {
+            run.advance(pause.min(within - waited))?;
+        }
         (last_failure, pause) = (waited, pause * if pause < WITHIN_QUICK { 4 } else { 2 });
     }
 }

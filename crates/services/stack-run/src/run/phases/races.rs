@@ -2,11 +2,12 @@
 //!
 //! `database`, `redis`, `activity` and `checks` watch the system, and `driver` acts as its users.
 //! `survey` learns what each step does, `trial` runs one trial, and `rewind` makes the next one
-//! cheap. `pairs` decides which trials a pair needs. `explorer` goes through many pairs, and
-//! `confirmation` through one.
+//! cheap. `pairs` decides which trials a pair needs, and `settling` whether a fault's damage
+//! lasts. `explorer` goes through many pairs, and `confirmation` through one.
 //!
 //! `users` and `scarcity` set up two users who want the same last place. `burst` and `days` are
-//! trials without references, and `restarts` repairs what such trials break.
+//! trials without references, and `restarts` repairs what such trials break. `usage` only
+//! uses the system as people do.
 
 mod activity;
 mod burst;
@@ -17,13 +18,16 @@ mod days;
 mod driver;
 mod explorer;
 mod files;
+mod operations;
 mod pairs;
 mod redis;
 mod restarts;
 mod rewind;
 mod scarcity;
+mod settling;
 mod survey;
 mod trial;
+mod usage;
 mod users;
 
 use driver::Driver;
@@ -41,6 +45,10 @@ pub(super) fn run_trials(run: &mut Run<'_>) -> Result<Trials, Halt> {
     let recipe = run.recipe;
     let mut driver = Driver::new(run);
     let outcome = match &recipe.races {
+        RaceRun::Usage => {
+            driver.totals.outline = usage::use_system(&mut driver)?;
+            return Ok(driver.totals);
+        }
         RaceRun::OnePair(suspect) => confirmation::reproduce(&mut driver, suspect),
         _ => explorer::explore(&mut driver),
     };

@@ -7,7 +7,7 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::ids::{CallId, HostId, ProgramId};
 use splitbrain_stack_model::time::{MS, SECOND};
 
-use crate::races::idle::{IdleCalls, Scope, finds_something};
+use crate::races::idle::{IdleCalls, Scope};
 use crate::races::step::{Background, Poll};
 use crate::races::trial::Trials;
 use crate::record::{Call, CallKind};
@@ -117,10 +117,6 @@ impl Activity {
 
     pub(super) fn is_work(&self, call: &Call) -> bool {
         !call.is_listing() && !self.idle.contains(call)
-    }
-
-    pub(super) fn changes_something(&self, write: &Call) -> bool {
-        self.is_work(write) && finds_something(write)
     }
 
     /// How long it may take for a timer to notice new work.

@@ -8,8 +8,9 @@ use splitbrain_stack_model::recipe::pair::Pair;
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 
 use super::activity::{LONG_WAIT, service_calls};
+use super::checks;
 use super::driver::{Driver, User};
-use super::pairs::Found;
+use super::pairs::{Found, Verdict};
 use crate::check::race::{Contrast, RACE_BURST};
 use crate::races::compare::{Difference, RESPONSES};
 use crate::races::gaps::Gap;
@@ -36,10 +37,11 @@ struct Burst<'d, 'r, 'a> {
     replies: Vec<Reply>,
 }
 
-pub(super) fn try_burst(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option<Found>, Halt> {
+pub(super) fn try_burst(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option<Verdict>, Halt> {
     let step = pair.steps[A];
     driver.reset(pair)?;
     let users = crowd(driver, pair)?;
+    let before = checks::results(driver)?;
     driver.totals.bursts += 1;
     driver.switch_hooks(true);
     let mut trial = driver.begin_trial();
@@ -66,11 +68,14 @@ pub(super) fn try_burst(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Opti
             later = None;
         }
     }
-    if later.is_none() && stall.is_none() {
-        burst.note_errors();
-        return Ok(None);
+    let found = burst.finding(trial, later.as_ref(), stall);
+    if later.is_some() || stall.is_some() {
+        return Ok(Some((found, None)));
     }
-    Ok(Some(burst.finding(trial, later.as_ref(), stall)))
+
+    burst.note_errors();
+    let found = Found { difference: Difference::default(), ..found };
+    Ok(checks::new_failure(burst.driver, &before)?.map(|failure| (found, Some(failure))))
 }
 
 /// Copies of one user are enough, unless the request looks as if it needs two slots.

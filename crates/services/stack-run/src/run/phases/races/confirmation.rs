@@ -3,12 +3,13 @@
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start, Suspect};
 
 use super::driver::Driver;
-use super::pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN};
-use super::{burst, days, survey};
-use crate::check::Failure;
+use super::pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN, Verdict};
+use super::trial::TrialRun;
+use super::{burst, checks, days, survey};
+use crate::races::compare::Difference;
 use crate::races::explain;
 use crate::races::facts::FactKind;
-use crate::races::trial::{A, B};
+use crate::races::trial::{A, B, Schedule};
 use crate::run::result::Halt;
 
 /// Tries every schedule of one pair, and keeps only the failing trial in the log.
@@ -30,8 +31,9 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
             // Days on which no job ran say nothing about a fix.
             let is_days = matches!(pair.kind, PairKind::Days(_));
             driver.totals.pairs += u64::from(!is_days || !driver.totals.days.is_empty());
-            found?.map(|found| (found, None))
+            found?
         }
+        None if *schedule == Suspect::IN_SEQUENCE => try_in_sequence(driver, pair)?,
         None => try_schedules(driver, pair, *schedule)?,
     };
     let Some((found, check)) = result else { return Ok(()) };
@@ -44,7 +46,13 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
     let (system, record) = (driver.run.system, &mut driver.run.world.record);
     let mut failure = explain::failure(record, pair, requests, &trial, &difference);
     if let Some(check) = check {
-        failure = explain::failed_check(check, failure, pair, requests);
+        failure = explain::failed_check(
+            check,
+            failure,
+            pair,
+            (requests, &trial),
+            *schedule == Suspect::IN_SEQUENCE,
+        );
     }
     record.digest = digest;
     record.seal(system);
@@ -57,19 +65,34 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
 pub(super) fn try_alone(
     driver: &mut Driver<'_, '_>,
     pair: &Pair,
-) -> Option<Result<Option<Found>, Halt>> {
+) -> Option<Result<Option<Verdict>, Halt>> {
     match &pair.kind {
         PairKind::Burst => Some(burst::try_burst(driver, pair)),
-        PairKind::Days(change) => Some(days::try_days(driver, pair, change)),
+        PairKind::Days(change) => {
+            Some(days::try_days(driver, pair, change).map(|found| found.map(|it| (it, None))))
+        }
         _ => None,
     }
+}
+
+/// Looks for a check that one request leaves intact, but that a second one breaks.
+fn try_in_sequence(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option<Verdict>, Halt> {
+    let once = TrialRun::prepare(driver, pair, false)?.run(&Schedule::ONCE)?.trial;
+    let before = checks::results(driver)?;
+
+    // A change that makes a single request fail is not a fix.
+    driver.totals.pairs += u64::from(once.has_succeeded(A));
+
+    let trial = TrialRun::prepare(driver, pair, false)?.run_observed(&Schedule::Serial(A))?.trial;
+    let found = Found { schedule: 0, trial, difference: Difference::default(), digest: None };
+    Ok(checks::new_failure(driver, &before)?.map(|failure| (found, Some(failure))))
 }
 
 fn try_schedules(
     driver: &mut Driver<'_, '_>,
     pair: &Pair,
     first: usize,
-) -> Result<Option<(Found, Option<Failure>)>, Halt> {
+) -> Result<Option<Verdict>, Halt> {
     let mut test = PairTest::new(driver, pair);
     if !test.run_references(driver)? {
         return Ok(None);
@@ -104,8 +127,8 @@ fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> 
         Some(())
     };
     let mut pair = Pair { steps, ..pair.clone() };
-    if let PairKind::SharedObject(creator) = &mut pair.kind {
-        moved(creator)?;
+    if let PairKind::SharedObject(earlier) | PairKind::StalePage(earlier) = &mut pair.kind {
+        moved(earlier)?;
     }
     if let Start::Lowered(Limit { place: LimitPlace::Field { step, .. }, .. }) = &mut pair.start {
         moved(step)?;

@@ -11,16 +11,17 @@ use splitbrain_stack_model::time::SECOND;
 use super::driver::Driver;
 use super::pairs::Found;
 use super::restarts::survives_restart;
-use crate::backend::{Doze, Signal};
+use crate::backend::Signal;
 use crate::check::race::{Contrast, DAILY_JOB};
 use crate::races::calendar::{DAY, Signs, local_time};
 use crate::races::compare::Difference;
 use crate::races::daily::{self, Anomaly, HOUR, Job};
-use crate::races::effects::SideEffect;
+use crate::races::effects::repetition;
 use crate::races::facts::FactKind;
 use crate::races::gaps::Gap;
 use crate::races::trial::{A, Trial};
 use crate::run::coordinator::Experiment;
+use crate::run::phases::waiting::doze;
 use crate::run::result::Halt;
 
 const DAYS_BEFORE: u64 = 3;
@@ -167,16 +168,11 @@ fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Op
     let mut trial = driver.begin_trial();
     let first = driver.run.world.record.calls.len();
     let end = change + DAYS_AFTER * 24 * HOUR;
-    doze(driver, true);
-    let run = &mut *driver.run;
-    let step_max = std::mem::replace(&mut run.step_max, HOUR);
-    let is_busy =
-        run.until(end - run.world.now(), |run| run.world.record.calls.len() > first + CALLS_MAX);
-    run.step_max = step_max;
-    doze(driver, false);
+    let time = end - driver.run.world.now();
+    let has_passed = doze(driver.run, time, CALLS_MAX);
     driver.end_trial(&mut trial);
     driver.switch_hooks(false);
-    if is_busy? {
+    if !has_passed? {
         let gap = "scheduled jobs over several days: the services make too many calls while idle";
         driver.totals.not_tested.insert(gap.into());
         return Ok(None);
@@ -184,16 +180,6 @@ fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Op
     let record = &driver.run.world.record;
     driver.totals.called_stubs.extend(record.called_stubs(system));
     Ok(Some(Days { trial, jobs: daily::jobs(system, record, first), change, end }))
-}
-
-fn doze(driver: &mut Driver<'_, '_>, is_on: bool) {
-    let system = driver.run.system;
-    for host in system.hosts_in(Role::Machine) {
-        let program = system.program(host);
-        let is_database = program.preset.is_some() && program.dialect().is_some();
-        let doze = if is_database { Doze::DATABASE } else { Doze::SERVICE };
-        driver.run.world.backend.signal(host, Signal::Doze(is_on.then_some(doze)));
-    }
 }
 
 fn finding(
@@ -215,8 +201,7 @@ fn finding(
     let times = Vec::from_iter(nearby.map(describe));
     let times = if times.is_empty() { "never".into() } else { times.join(" and ") };
     let (date, _) = local(time);
-    let twice =
-        if *is_side_effect { SideEffect::repetition(name) } else { format!("{name} runs twice") };
+    let twice = if *is_side_effect { repetition(name) } else { format!("{name} runs twice") };
     let (change_date, _) = local(days.change);
     let relation = if date == change_date { "when" } else { "within a day of when" };
     let cause = format!("on {date}, {relation} the clocks change in {}", change.zone);

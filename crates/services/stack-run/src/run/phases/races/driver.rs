@@ -5,16 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Request, Target};
-use splitbrain_stack_model::ids::{ConnectionId, HostId, ProgramId};
-use splitbrain_stack_model::messages::http::{CookieJar, Message, placeholders};
+use splitbrain_stack_model::ids::{CheckId, ConnectionId, HostId, ProgramId};
+use splitbrain_stack_model::messages::http::{CookieJar, Message, expand, placeholders};
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, Start};
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{Activity, BRIEF, service_calls};
 use super::database::{Checkpoint, Database, Snapshot};
+use super::operations::Operations;
 use crate::backend::RawRequest;
 use crate::builtin::generated_id;
+use crate::check::Failure;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
 use crate::races::limits::lowered;
 use crate::races::plan;
@@ -28,6 +30,8 @@ use crate::run::result::Halt;
 /// IDs have six digits that are unlikely to appear elsewhere. Each user gets a block of them.
 const FIRST_ID: u64 = 371_203;
 const IDS_PER_USER: u64 = 20;
+/// A webhook may never be accepted, or cause further ones without end.
+const DELIVERIES_MAX: usize = 8;
 /// Trials treat a GraphQL error as a rejection with this status.
 const GRAPHQL_ERROR: u16 = 422;
 
@@ -43,6 +47,8 @@ pub(super) struct Driver<'r, 'a> {
     pub(super) tried: BTreeSet<usize>,
     /// What each check reported the last time, unless a request has been sent since.
     pub(super) check_results: Option<Vec<Option<String>>>,
+    pub(super) operations: Operations,
+    pub(super) late_responses: BTreeMap<CheckId, Failure>,
     pub(super) rewinds: Rewinds,
     /// Whether source lines are recorded only during the trials that may be reported.
     pub(super) pauses_hooks: bool,
@@ -123,6 +129,8 @@ impl<'r, 'a> Driver<'r, 'a> {
             totals: Trials::default(),
             tried: BTreeSet::new(),
             check_results: None,
+            operations: Operations::default(),
+            late_responses: BTreeMap::new(),
             rewinds: Rewinds::default(),
             pauses_hooks: true,
             is_broken: false,
@@ -216,6 +224,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         request: &Request,
     ) -> Option<ConnectionId> {
         let system = self.run.system;
+        let mut named = None;
         let mut raw = if let Some(position) = self.steps[step].webhook {
             user.webhooks.get(position)?.clone()
         } else {
@@ -225,13 +234,23 @@ impl<'r, 'a> Driver<'r, 'a> {
             let to = system.target(&request.machine)?;
             let port = system.programs[system.program_of(to)].default_port().to_string();
             let sender = system.sender(&port, &user.cookies, self.run.world.now());
-            let bytes = request.render(sender, &|it| values.get(it).cloned().unwrap_or_default());
+            let lookup = &|name: &str| values.get(name).cloned().unwrap_or_default();
+            named =
+                request.operation.as_ref().map(|(f, id)| (f.clone(), expand(id, lookup).into()));
+            let bytes = request.render(sender, lookup);
             RawRequest { from: user.host, to, method: request.method.clone(), bytes }
         };
         let instances = system.hosts_of(raw.to);
         raw.to = Target::Host(instances[user.side % instances.len()]);
         (self.requests, self.check_results) = (self.requests + 1, None);
-        Some(self.run.world.request(raw))
+
+        let connection = self.run.world.request(raw.clone());
+
+        // Trials repeat requests, which would be unfair to a client that never does.
+        if request.retries > 0 {
+            self.operations.invoke((system, &mut self.run.world.record), (connection, &raw), named);
+        }
+        Some(connection)
     }
 
     /// Waits for a response, and gives the user its cookies and captured values.
@@ -261,6 +280,8 @@ impl<'r, 'a> Driver<'r, 'a> {
             is_page: response.header("content-type").is_some_and(|it| it.contains("html"))
                 && !response.body.is_empty(),
         };
+        self.operations.complete(&mut self.run.world.record, id, &reply);
+
         let uses = request.captures.iter().flat_map(|it| placeholders(&it.1));
         let uses = uses.chain(placeholders(&request.path));
         let ids = map_of(uses.map(|it| (it.clone(), self.value(user, request, &it))));
@@ -307,6 +328,26 @@ impl<'r, 'a> Driver<'r, 'a> {
                 let lowered = self.lowered.as_ref().filter(|(step, _)| *step == position);
                 let request = lowered.map_or(&step.request, |(_, request)| request).clone();
                 self.send(user, position, &request)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers the webhooks that a step has caused, and repeats each that is not accepted.
+    pub(super) fn deliver_webhooks(&mut self, user: &User, step: usize) -> Result<(), Halt> {
+        let is_webhook = |position: &usize| self.steps[*position].webhook.is_some();
+        let handlers = Vec::from_iter((step + 1..self.steps.len()).take_while(is_webhook));
+
+        for _ in 0..DELIVERIES_MAX {
+            let pending = self.run.webhooks.kept.get_or_insert_default();
+            let Some(handler) = handlers.first().filter(|_| !pending.is_empty()) else { break };
+            let webhook = pending.remove(0);
+
+            let id = self.run.world.request(webhook.clone());
+            let (reply, _) = self.finish(&mut user.clone(), *handler, id)?;
+            self.settle(&handlers)?;
+            if !reply.is_success() {
+                self.run.webhooks.kept.get_or_insert_default().push(webhook);
             }
         }
         Ok(())

@@ -41,8 +41,12 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     let shard = own_shard(driver);
     driver.max_requests = shard.max_requests;
     // A retest of certain requests is the fallback for when a rewind has misled the trials.
-    driver.rewinds.is_enabled =
-        driver.run.recipe.selection.requests.is_empty() && driver.database.data_disks.is_empty();
+    // A stub cannot be rewound, so a check of what it has received would see the same IDs again.
+    let system = driver.run.system;
+    let mut check_hosts = system.checks.iter().filter_map(|check| check.host);
+    driver.rewinds.is_enabled = driver.run.recipe.selection.requests.is_empty()
+        && driver.database.data_disks.is_empty()
+        && check_hosts.all(|host| system.program(host).builtin.is_none());
     let double_clicks = shard.pairs.iter().filter(|pair| pair.kind == PairKind::Twice);
     let planned = set_of(double_clicks.flat_map(|pair| pair.steps));
     for pair in &shard.pairs {
@@ -150,11 +154,11 @@ impl Explorer {
         }
         self.started.push(pair.clone());
         if let Some(found) = try_alone(driver, pair) {
-            self.report(
-                driver,
-                pair,
-                Round { found: Vec::from_iter(found?), has_broken_check: false },
-            );
+            let round = match found? {
+                Some((_, Some(_))) => Round { has_broken_check: true, ..Round::default() },
+                found => Round { found: Vec::from_iter(found.map(|it| it.0)), ..Round::default() },
+            };
+            self.report(driver, pair, round);
             return Ok(());
         }
         driver.totals.has_started = true;
@@ -169,6 +173,9 @@ impl Explorer {
             return Ok(());
         }
         driver.totals.pairs += 1;
+        if test.breaks_check_in_sequence {
+            report_check(driver, pair, Suspect::IN_SEQUENCE);
+        }
         self.resume(driver, test)
     }
 
@@ -228,21 +235,10 @@ impl Explorer {
 
     fn report(&mut self, driver: &mut Driver<'_, '_>, pair: &Pair, round: Round) {
         let Round { found, has_broken_check } = round;
-        if has_broken_check {
-            note_outcome(driver, pair, PairOutcome::Unknown);
-        }
         if has_broken_check && found.is_empty() {
-            let sighting = Sighting {
-                suspect: suspect(driver, pair, 0),
-                id: CHECK,
-                difference: None,
-                subjects: BTreeSet::new(),
-                harm: Harm::FailedCheck,
-                stands_alone: false,
-                is_rewound: false,
-            };
-            driver.totals.suspects.push(sighting.clone());
-            (driver.run.environment.on_trials)(TrialNews::Seen(sighting.into(), None));
+            report_check(driver, pair, 0);
+        } else if has_broken_check {
+            note_outcome(driver, pair, PairOutcome::Unknown);
         }
         for found in &found {
             let sighting = sighting(driver, pair, found, has_broken_check);
@@ -277,6 +273,23 @@ impl Explorer {
             driver.totals.not_tested.insert(gap);
         }
     }
+}
+
+/// Only a confirmation can tell which of the pair's trials has broken the check.
+fn report_check(driver: &mut Driver<'_, '_>, pair: &Pair, schedule: usize) {
+    note_outcome(driver, pair, PairOutcome::Unknown);
+    let sighting = Sighting {
+        suspect: suspect(driver, pair, schedule),
+        id: CHECK,
+        difference: None,
+        subjects: BTreeSet::new(),
+        harm: Harm::FailedCheck,
+        stands_alone: false,
+        is_rewound: false,
+    };
+
+    driver.totals.suspects.push(sighting.clone());
+    (driver.run.environment.on_trials)(TrialNews::Seen(sighting.into(), None));
 }
 
 /// The budget decides how thoroughly a write is tested, but never whether it is tested.

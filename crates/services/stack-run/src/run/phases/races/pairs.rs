@@ -3,23 +3,23 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use splitbrain_stack_model::collect::map_of;
-use splitbrain_stack_model::config::Rule;
 use splitbrain_stack_model::ids::CheckId;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Start, Suspect};
 
 use super::driver::Driver;
 use super::trial::{OVER_A_SECOND, TrialRun};
-use super::{checks, rewind, scarcity};
+use super::{checks, rewind, scarcity, settling};
 use crate::check::Failure;
 use crate::check::race::RACE_ERROR;
 use crate::races::compare::{Difference, References};
-use crate::races::cuts::cuts;
+use crate::races::cuts::{cuts, is_survived};
 use crate::races::explain::{conflict, stands_alone};
 use crate::races::facts::{Fact, FactKind, shape};
 use crate::races::gaps::Gap;
-use crate::races::points::Moment;
+use crate::races::plan::used_tables;
+use crate::races::points::Cut;
 use crate::races::sharing::shares_data;
-use crate::races::trial::{A, B, JobFate, Schedule, Trial};
+use crate::races::trial::{A, B, Schedule, Trial};
 use crate::run::coordinator::Experiment;
 use crate::run::monitor::TrialNews;
 use crate::run::result::Halt;
@@ -47,6 +47,7 @@ pub(super) struct PairTest {
     usual_checks: Vec<Option<String>>,
     /// Whether it has yet to be tried with room for only one more request.
     may_be_scarce: bool,
+    pub(super) breaks_check_in_sequence: bool,
 }
 
 pub(super) struct Found {
@@ -56,6 +57,9 @@ pub(super) struct Found {
     /// The run's digest just after the trial, if whatever follows must not count.
     pub(super) digest: Option<u64>,
 }
+
+/// A trial to report, and the failure of the check that it has broken, if any.
+pub(super) type Verdict = (Found, Option<Failure>);
 
 /// What a few schedules have shown.
 #[derive(Default)]
@@ -69,7 +73,12 @@ impl PairTest {
     pub(super) fn new(driver: &Driver<'_, '_>, pair: &Pair) -> Self {
         Self {
             pair: pair.clone(),
-            references: References { kind: pair.kind.clone(), trials: Vec::new() },
+            references: References {
+                kind: pair.kind.clone(),
+                request: driver.steps[pair.steps[A]].name.clone(),
+                used_tables: used_tables(&driver.steps, pair),
+                trials: Vec::new(),
+            },
             schedules: VecDeque::new(),
             checks: Vec::new(),
             has_differed: false,
@@ -78,6 +87,7 @@ impl PairTest {
             is_remembered: false,
             usual_checks: Vec::new(),
             may_be_scarce: true,
+            breaks_check_in_sequence: false,
         }
     }
 
@@ -105,42 +115,79 @@ impl PairTest {
             return Ok(false);
         }
         note_references(driver, pair, true);
+        self.note_disagreement(driver);
         if pair.kind == PairKind::Retry {
             self.plan_cuts(driver);
-            return Ok(true);
+        } else {
+            self.plan_overlaps(driver)?;
         }
+
+        let after = checks::results(driver)?;
+        let is_unaffected = |id: &CheckId| after[id.0].is_none() || after[id.0] == before[id.0];
+        self.checks = driver.run.system.checks.keys().filter(is_unaffected).collect();
+
+        // The other pairs have made-up requests or data, which a rule need not allow for.
+        let is_ordinary = matches!(pair.kind, PairKind::Twice | PairKind::Users)
+            && matches!(pair.start, Start::Current | Start::Initial);
+        self.breaks_check_in_sequence = is_ordinary
+            && before.iter().zip(&after).any(|(old, new)| old.is_none() && new.is_some());
+        self.usual_checks = after;
+        Ok(true)
+    }
+
+    fn plan_overlaps(&mut self, driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
+        let pair = &self.pair.clone();
+        let serial = Schedule::references(&pair.kind);
         let is_independent = self.is_independent(driver);
         let needs_both_orders = pair.kind != PairKind::Twice && !is_independent;
         if let Some(reversed) = serial.get(1).filter(|_| needs_both_orders) {
             self.add_reference(driver, reversed)?;
         }
-        let (system, record) = (driver.run.system, &driver.run.world.record);
+        let record = &driver.run.world.record;
         let candidates = Schedule::candidates(record, pair, &self.references.trials);
         self.schedules = candidates.into_iter().enumerate().collect();
         if is_independent {
             self.schedules.truncate(1);
             self.may_be_scarce = false;
         }
-        let after = checks::results(driver)?;
-        self.checks = system
-            .checks
-            .keys()
-            .filter(|it| after[it.0].is_none() || after[it.0] == before[it.0])
-            .collect();
-        self.usual_checks = after;
-        Ok(true)
+        Ok(())
     }
 
     fn plan_cuts(&mut self, driver: &mut Driver<'_, '_>) {
         let step = &driver.steps[self.pair.steps[A]];
         let (_, undisturbed) = &self.references.trials[1];
-        let (cuts, gaps) =
+        let mut cuts =
             cuts(driver.run.system, &driver.run.world.record, &step.request, undisturbed);
-        for gap in [Gap::Cut, Gap::Crash, Gap::QuietJob] {
-            driver.totals.gaps.note(gap, &step.name, !gaps.contains(&gap));
-        }
+
+        cuts.retain(|cut| {
+            let is_allowed = is_survived(driver.run.system, cut);
+            if !is_allowed {
+                let gap = if cut.is_crash { Gap::Crash } else { Gap::Cut };
+                driver.totals.gaps.note(gap, &step.name, false);
+            }
+            is_allowed
+        });
         self.schedules =
             cuts.into_iter().map(|cut| Schedule::Fail(cut.into())).enumerate().collect();
+    }
+
+    /// A job that only sometimes gets its work done is not a standard of what is correct.
+    fn note_disagreement(&self, driver: &mut Driver<'_, '_>) {
+        let step = &driver.steps[self.pair.steps[A]];
+        let is_alone = matches!(self.pair.kind, PairKind::Background | PairKind::Retry);
+        let has_one_worker = step.background.is_some() && !step.has_rivals(driver.run.system);
+
+        if is_alone
+            && has_one_worker
+            && driver.totals.suspects.is_empty()
+            && let Some(disagreement) = self.references.disagreement(&step.facts.concat())
+        {
+            driver.totals.note_uncompared(format!(
+                "the job of {}, whose result varies even without a disturbance: {disagreement}. If \
+                 that is intended, add it to `ignore` under [races]",
+                step.name
+            ));
+        }
     }
 
     /// Whether two users only work on their own data, so that one overlap is enough.
@@ -212,6 +259,7 @@ impl PairTest {
             if is_suspicious(&schedule, &trial) {
                 self.add_reference(driver, &Schedule::references(&self.pair.kind)[0])?;
             }
+            self.skip_needless_crash(&trial);
             if let Some(found) = self.confirm(driver, position, &schedule, &trial)? {
                 let record = &driver.run.world.record;
                 round.found.retain(|old| stands_alone(record, &old.trial, &old.difference));
@@ -243,15 +291,26 @@ impl PairTest {
         Ok(())
     }
 
+    /// A restart is expensive, and leaves the same data as a failed call that nothing reacts to.
+    fn skip_needless_crash(&mut self, trial: &Trial) {
+        if let Some(cut) = &trial.cut
+            && !trial.has_reacted
+            && !trial.has_background_fault()
+        {
+            let crash = Cut { is_crash: true, leaves_doubt: true, ..cut.clone() };
+            self.schedules
+                .retain(|(_, schedule)| *schedule != Schedule::Fail(crash.clone().into()));
+        }
+    }
+
     /// Tries all schedules, and runs the checks after each. Returns the worst result.
     pub(super) fn run_with_checks(
         &mut self,
         driver: &mut Driver<'_, '_>,
-    ) -> Result<Option<(Found, Option<Failure>)>, Halt> {
+    ) -> Result<Option<Verdict>, Halt> {
         let (before, mut found) = (checks::results(driver)?, None);
         self.checks.retain(|it| before[it.0].is_none());
-        let has_checks =
-            self.checks.iter().any(|it| matches!(driver.run.system.checks[*it].rule, Rule::Passes));
+        let has_checks = self.checks.iter().any(|id| checks::takes_part(driver, *id));
         while let Some((position, schedule)) = self
             .schedules
             .pop_front()
@@ -308,7 +367,10 @@ impl PairTest {
         schedule: &Schedule,
     ) -> Result<Trial, Halt> {
         let run = TrialRun::prepare(driver, &self.pair, self.rewinds)?;
-        let trial = run.run_observed(schedule)?.trial;
+        let mut run = run.run_observed(schedule)?;
+        run.await_job(&|trial| self.references.compare(trial).is_none())?;
+
+        let trial = run.trial;
         driver.totals.schedules += 1;
         driver.tried.extend(self.pair.steps);
         (driver.run.environment.on_trials)(TrialNews::TrialFinished);
@@ -364,11 +426,17 @@ impl PairTest {
             self.note_oddities(driver, trial);
             return Ok(None);
         };
-        if !self.recurs(driver, schedule, trial, &first)? {
-            // The job may have come back during the repetition, after a longer lease.
-            if trial.job == Some(JobFate::Abandoned) {
-                driver.totals.gaps.note(Gap::Resume, &driver.steps[self.pair.steps[A]].name, false);
-            }
+        let is_lasting = match trial.cut {
+            Some(_) => settling::lasts(
+                driver,
+                (&self.pair, self.rewinds),
+                &self.references,
+                schedule,
+                &first,
+            )?,
+            None => self.recurs(driver, schedule, trial, &first)?,
+        };
+        if !is_lasting {
             return Ok(None);
         }
         if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
@@ -421,13 +489,22 @@ impl PairTest {
         }
         let Driver { steps, totals, .. } = driver;
         let name = &steps[self.pair.steps[A]].name;
-        totals.notes.extend(self.references.warning(trial, name));
-        let is_in_request = trial.cut.as_ref().is_some_and(|cut| cut.moment != Moment::Background);
-        if let Some(fate) = trial.job {
-            totals.gaps.note(Gap::Resume, name, fate != JobFate::Unknown);
-        } else if is_in_request && trial.held.is_some() && trial.has_succeeded(A) {
-            let is_page = trial.replies[A].as_ref().is_some_and(|reply| reply.is_page);
-            totals.gaps.note(Gap::ReadBack, name, !is_page && !trial.reads.is_empty());
+        totals.notes.extend(self.references.warnings(trial));
+
+        // A request that succeeds with no row to show for it may have done nothing.
+        let is_bare = trial.cut.is_some()
+            && trial.held.is_some()
+            && trial.has_succeeded(A)
+            && !trial.facts.iter().any(|fact| fact.is_row() || fact.is_file());
+        if trial.is_cut_short {
+            totals.gaps.note(Gap::Resume, name, false);
+        } else if is_bare && !trial.is_acknowledged() {
+            totals.gaps.note(Gap::Page, name, false);
+        } else if is_bare
+            && trial.reads.is_empty()
+            && !steps[self.pair.steps[A]].uncompared.is_empty()
+        {
+            totals.gaps.note(Gap::ReadBack, name, false);
         }
         if trial.cut.is_some() && trial.held.is_none() {
             totals.gaps.note(Gap::MissedCall, name, false);
@@ -460,6 +537,7 @@ impl PairTest {
             accepted
                 .iter()
                 .chain(serial.iter().rev())
+                .filter(|it| self.references.allows(trial, it))
                 .flat_map(|it| vec![it.clone(); if count(it) == 0 { 2 } else { 1 }]),
         );
         if self.pair.kind.has_two_orders() {
@@ -508,7 +586,10 @@ impl PairTest {
         if checks::results(driver)?[id.0].is_some() {
             return Ok(true);
         }
-        for serial in Schedule::references(&self.pair.kind) {
+
+        // A user who retries has asked for one request, so two in a row are no excuse.
+        let count = if self.pair.kind == PairKind::Retry { 1 } else { usize::MAX };
+        for serial in Schedule::references(&self.pair.kind).into_iter().take(count) {
             TrialRun::prepare(driver, &self.pair, false)?.run(&serial)?;
             if checks::results(driver)?[id.0].is_some() {
                 return Ok(false);

@@ -18,17 +18,29 @@ pub(super) fn survives_restart(service: &Program) -> bool {
 impl Driver<'_, '_> {
     pub(super) fn restart_services(&mut self) -> Result<(), Halt> {
         self.is_broken = false;
-        self.restart(&self.services())
+        let services = self.services();
+        self.stop(&services);
+        self.start_again(&services)
     }
 
-    pub(super) fn restart(&mut self, programs: &[ProgramId]) -> Result<(), Halt> {
-        self.stop(programs);
-        self.start_again(programs)
+    /// Kills one instance of a service, and starts it again.
+    pub(super) fn crash(&mut self, host: HostId) -> Result<(), Halt> {
+        self.run.world.kill(host, DiskLoss::KeepAll);
+
+        // Only a service without any running instance is started along with what it needs.
+        if self.run.system.program(host).hosts.len() > 1 {
+            self.run.world.start(host);
+        }
+        self.start_again(&[self.run.system.hosts[host].program])
     }
 
     /// Puts back the rows, keys and files from the setup.
     pub(super) fn restore(&mut self) -> Result<(), Halt> {
         self.database.restore(self.run)?;
+        self.operations.forget(&mut self.run.world.record);
+        self.late_responses.clear();
+        self.check_results = None;
+
         let programs = self.database.changed_disks(self.run.system);
         if programs.is_empty() {
             return Ok(());

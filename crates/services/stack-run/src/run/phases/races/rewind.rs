@@ -45,7 +45,7 @@ pub(super) fn is_possible(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
         |step: &usize| steps[*step].background.is_none() && steps[*step].webhook.is_none();
     let failures = rewinds.forbidden.iter().filter(|old| old.steps == pair.steps).count();
     rewinds.is_enabled
-        && (pair.kind.has_two_orders() || pair.kind == PairKind::Retry)
+        && (pair.kind.has_two_orders() || matches!(pair.kind, PairKind::Retry | PairKind::Reload))
         && (is_long || has_login)
         && pair.steps.iter().all(is_plain)
         && failures < FAILURES_MAX
@@ -82,7 +82,9 @@ pub(super) fn restore(driver: &mut Driver<'_, '_>, pair: &Pair) -> Result<Option
     // The disruptive trials have a small budget of their own, which only counts real requests.
     driver.requests += if pair.kind.is_disruptive() { 0 } else { arrival.requests };
     driver.ids = arrival.ids.clone();
+    driver.late_responses.clear();
     driver.check_results = None;
+    driver.operations.forget(&mut driver.run.world.record);
     let users = arrival.users.clone();
     driver.settle(&[])?;
     Ok(Some(users))

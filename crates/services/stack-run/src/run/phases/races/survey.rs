@@ -2,6 +2,7 @@
 
 mod blind_spots;
 mod describe;
+mod offers;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -9,6 +10,7 @@ use std::time::{Duration, Instant};
 pub(super) use blind_spots::note_unshared_files;
 use blind_spots::{note_gaps, widen_comparison};
 use describe::{describe, describe_resources};
+use offers::Offer;
 use splitbrain_core::DiskLoss;
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Request, Role};
@@ -24,6 +26,7 @@ use crate::races::step::Step;
 use crate::races::trial::A;
 use crate::run::coordinator::Run;
 use crate::run::monitor::{SlowRequest, TrialNews};
+use crate::run::phases::final_checks;
 use crate::run::phases::startup::bring_up_all;
 use crate::run::result::Halt;
 
@@ -46,6 +49,7 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     driver.run.advance(system.settle)?;
     // The trials send their requests from the clients' hosts.
     system.hosts_in(Role::Client).for_each(|it| driver.run.world.hosts[it].is_running = true);
+    final_checks::read_initial_rows(driver.run)?;
     driver.open_database()?;
     let initial = driver.database.snapshot(driver.run, false)?;
     driver.run.world.report_file_operations();
@@ -163,10 +167,11 @@ fn send_lists(
     let mut times = Vec::new();
     for (client, _) in programs.filter(|(_, program)| program.role == Role::Client) {
         let (mut user, mut position) = (driver.new_user(client, A), 0);
+        let offers = &mut Vec::new();
         while position < driver.steps.len().min(count) {
             let known = user.webhooks.len();
             if driver.steps[position].client == client {
-                times.push((position, send_step(driver, &mut user, position, pass)?));
+                times.push((position, send_step(driver, &mut user, offers, position, pass)?));
             }
             position += 1;
             let new = (known..user.webhooks.len().min(WEBHOOKS_MAX)).filter(|_| pass == 0);
@@ -181,6 +186,7 @@ fn send_lists(
 fn send_step(
     driver: &mut Driver<'_, '_>,
     user: &mut User,
+    offers: &mut Vec<Offer>,
     position: usize,
     pass: usize,
 ) -> Result<Duration, Halt> {
@@ -210,6 +216,9 @@ fn send_step(
     step.sets_cookie |= user.has_new_cookie(&earlier);
     describe(driver, position, pass, id, &response);
     describe_resources(driver, position, id);
+    if pass > 0 {
+        offers::follow(driver, user, offers, (position, id), &response)?;
+    }
     Ok(time)
 }
 

@@ -1,7 +1,9 @@
 //! Runs one trial: the steps that lead up to a pair, the pair itself, and the later reads.
 
+mod faults;
 mod schedules;
 
+pub(super) use faults::{Absence, CALLS_MAX};
 use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind};
@@ -10,7 +12,7 @@ use splitbrain_stack_model::time::MS;
 use super::activity::{LONG_WAIT, service_calls};
 use super::database::Snapshot;
 use super::driver::{Driver, User};
-use super::rewind;
+use super::{checks, rewind};
 use crate::races::facts::{Fact, FactKind};
 use crate::races::plan::later_reads;
 use crate::races::step::Poll;
@@ -30,6 +32,7 @@ pub(super) struct TrialRun<'d, 'r, 'a> {
     first_call: usize,
     /// Whether the data could be brought into the state that the pair starts from.
     is_ready: bool,
+    lagging_read: Option<Fact>,
     pub(super) trial: Trial,
 }
 
@@ -64,7 +67,8 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
     /// Brings new users to the point at which they send the pair.
     pub(super) fn new(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair) -> Result<Self, Halt> {
         driver.reset(pair)?;
-        let first = driver.arrive(pair.steps[A], A)?;
+        let start = if let PairKind::StalePage(page) = pair.kind { page } else { pair.steps[A] };
+        let first = driver.arrive(start, A)?;
         let mut second = first.clone();
         second.side = B;
         if pair.kind.has_two_users() {
@@ -75,9 +79,18 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
 
     fn with_users(driver: &'d mut Driver<'r, 'a>, pair: &'d Pair, users: [User; 2]) -> Self {
         let requests = pair.steps.map(|it| driver.steps[it].request.clone());
-        let (before, first_call, trial) = Default::default();
-        let mut run =
-            Self { driver, pair, users, requests, before, first_call, is_ready: true, trial };
+        let (before, first_call, lagging_read, trial) = Default::default();
+        let mut run = Self {
+            driver,
+            pair,
+            users,
+            requests,
+            before,
+            first_call,
+            is_ready: true,
+            lagging_read,
+            trial,
+        };
         run.requests[B] = run.variant(B, 1);
         run
     }
@@ -120,48 +133,52 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         self.release();
         self.driver.settle(&self.pair.steps)?;
         self.attribute_calls();
-        let changes = self.changes(false)?;
-        self.trial.facts.extend(changes);
-        self.read()?;
+        self.observe(false)?;
         self.driver.end_trial(&mut self.trial);
         self.driver.totals.has_compared_data |= !self.trial.facts.is_empty();
         self.note_breakage();
+
+        if matches!(schedule, Schedule::Fail(_) | Schedule::Lagging | Schedule::Together) {
+            checks::note_response_times(self.driver, &self.trial);
+        }
         Ok(self)
     }
 
-    /// The same trial once late work and retries have had their chance.
-    pub(super) fn much_later(&mut self) -> Result<Trial, Halt> {
+    /// The same trial once late work has had its chance.
+    pub(super) fn much_later(mut self) -> Result<Trial, Halt> {
         let has_background =
             self.pair.steps.iter().any(|it| self.driver.steps[*it].background.is_some());
-        let is_retried = self.pair.kind == PairKind::Retry && self.trial.replies[B].is_some();
-        let was_rejected = is_retried && !self.trial.has_succeeded(B);
-        // A service that has done without a call may make up for it later.
-        let has_background = has_background || self.trial.cut.is_some() && !is_retried;
-        let wait =
-            if has_background || was_rejected { LONG_WAIT } else { self.driver.run.system.settle };
+        let wait = if has_background { LONG_WAIT } else { self.driver.run.system.settle };
         self.driver.activity.settle(self.driver.run, wait)?;
-        if was_rejected {
-            self.send(B)?;
+
+        // A cache that expires meanwhile has still returned stale data.
+        let mut earlier = self.trial.facts.clone();
+        self.observe(true)?;
+        if !has_background {
+            earlier.retain(|fact| fact.subject.0 == FactKind::Read);
+            self.trial.facts.retain(|fact| fact.subject.0 != FactKind::Read);
+            self.trial.facts.extend(earlier);
         }
-        let mut trial = self.trial.clone();
-        trial.facts.retain(|it| it.subject.0 == FactKind::Read && !has_background);
-        trial.facts.extend(self.changes(true)?);
-        if has_background {
-            self.trial.facts.clear();
-            self.read()?;
-            trial.facts.append(&mut self.trial.facts);
-        }
-        Ok(trial)
+        Ok(self.trial)
     }
 
-    /// What the trial has changed so far. After a failed call, a service may rightly do without a
-    /// cache or count another attempt, so Redis is then left out.
-    fn changes(&mut self, is_thorough: bool) -> Result<Vec<Fact>, Halt> {
+    /// Notes what the trial has changed so far, and what the later reads return.
+    fn observe(&mut self, is_thorough: bool) -> Result<(), Halt> {
+        if self.pair.kind == PairKind::Retry {
+            self.driver.deliver_webhooks(&self.users[A], self.pair.steps[A])?;
+        }
+        self.note_writes();
+
+        // The response that a lagging replica has given cannot be asked for again.
         let mut facts = self.driver.facts(&self.before, self.first_call, is_thorough)?;
-        if !matches!(self.pair.kind, PairKind::Retry | PairKind::Redelivery) {
+        facts.extend(self.lagging_read.clone());
+
+        // After a failed call, a service may rightly do without a cache or count another attempt.
+        if !matches!(self.pair.kind, PairKind::Retry | PairKind::Redelivery | PairKind::Reload) {
             facts.extend(self.driver.database.key_changes(&self.before, &self.driver.ids));
         }
-        Ok(facts)
+        self.trial.facts = facts;
+        self.read()
     }
 
     /// A service that never reconnects would spoil further trials. Runs with faults report it.
@@ -194,9 +211,14 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             && !step.writes
             && !run.system.races.ignores(&step.name)
         {
-            self.trial.facts.push(Fact::read(&step.name, &response, ids));
+            self.lagging_read = Some(Fact::read(&step.name, &response, ids));
         }
         self.trial.requests.extend(reply.call.map(|it| (it, side)));
+
+        // A client that retries goes on with what its last successful attempt has returned.
+        if (&self.pair.kind, side) == (&PairKind::Retry, B) && reply.is_success() {
+            self.users[A] = self.users[B].clone();
+        }
         self.trial.replies[side] = Some(reply);
         Ok(())
     }
@@ -211,6 +233,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         let Driver { run, activity, steps, .. } = &*self.driver;
         let poll = steps[self.pair.steps[A]].background.as_ref().and_then(|it| it.poll.as_ref());
 
+        self.trial.calls.clear();
         for (id, call) in service_calls(run, self.first_call) {
             let side = self.trial.side_of(&run.world.record, id);
             let position = |hosts: &[HostId]| hosts.iter().position(|host| *host == call.from);

@@ -31,6 +31,7 @@ impl Driver<'_, '_> {
                 Ok(user)
             }
             PairKind::SharedObject(creator) => self.join(first, creator, step, side),
+            PairKind::StalePage(page) => self.arrive(page, side),
             _ => self.arrive(step, side),
         }
     }

@@ -133,7 +133,7 @@ fn is_checked(system: &System, step: &Step) -> bool {
         let names_server = step.uncompared.keys().any(|store| {
             matches!(store, Uncompared::Server(name) if check.source.contains(&format!("{{{name}")))
         });
-        names_server || !matches!(check.rule, Rule::Passes)
+        names_server || !matches!(check.rule, Rule::Passes | Rule::Responds(..))
     })
 }
 

@@ -9,14 +9,13 @@ use splitbrain_stack_model::time::{MS, SECOND};
 
 use super::{OVER_A_SECOND, TrialRun};
 use crate::races::gaps::Gap;
-use crate::races::points::{Cut, Moment, Point};
+use crate::races::points::Point;
 use crate::races::step::{Background, Poll};
-use crate::races::trial::{A, B, JobFate, RESUME_MINUTES, Schedule};
-use crate::record::footprint::target;
+use crate::races::trial::{A, B, Schedule};
 use crate::record::{Call, CallKind, EntryKind, TrialEvent};
 use crate::run::components::{Action, Trap};
 use crate::run::coordinator::Run;
-use crate::run::phases::races::activity::{BRIEF, LONG_WAIT, service_calls};
+use crate::run::phases::races::activity::{BRIEF, service_calls};
 use crate::run::phases::races::driver::Driver;
 use crate::run::result::Halt;
 use crate::run::world::Impairment;
@@ -24,8 +23,6 @@ use crate::run::world::Impairment;
 /// A hold has to stay far below a service's timeouts. Only a slow worker needs the longer one.
 const HOLD_MAX: u64 = 200 * MS;
 const WORKER_HOLD_MAX: u64 = 6 * SECOND;
-/// The most calls during the wait for a job to be resumed after a crash.
-const RESUME_CALLS_MAX: usize = 50_000;
 
 fn has_response(run: &Run<'_>, id: Option<ConnectionId>) -> bool {
     id.is_none_or(|it| run.world.requests.get(it).response.is_some())
@@ -41,6 +38,11 @@ fn gate(kind: Option<CallKind>, caller: Option<HostId>) -> Trap {
 
 impl TrialRun<'_, '_, '_> {
     pub(super) fn follow(&mut self, schedule: &Schedule) -> Result<(), Halt> {
+        self.load_page(A)?;
+        if *schedule != Schedule::InTurn {
+            self.load_page(B)?;
+        }
+
         match *schedule {
             Schedule::Serial(first) | Schedule::Spaced(first) => {
                 self.send(first)?;
@@ -80,18 +82,23 @@ impl TrialRun<'_, '_, '_> {
                 offset.map_or(Ok(()), |_| self.send(B))?;
                 self.driver.send_steps(&mut self.users[A], |at, _| at > own && at - own >= split)
             }
-            Schedule::Fail(ref cut) if cut.moment == Moment::Crash => {
-                self.trial.cut = Some(Cut::clone(cut));
-                self.crash(&cut.point)
+            Schedule::InTurn => {
+                self.send(A)?;
+                self.load_page(B)?;
+                self.send(B)
             }
-            Schedule::Fail(ref cut) => {
-                self.trial.cut = Some(Cut::clone(cut));
-                self.cut(&cut.point)?;
-                // A queue retries a job after a pause.
-                let pause = if cut.moment == Moment::Background { LONG_WAIT } else { 0 };
-                self.driver.activity.settle(self.driver.run, pause)
-            }
+            Schedule::Fail(ref cut) => self.fail(cut),
         }
+    }
+
+    /// Sends the steps from a pair's page up to its request, if the pair is about a stale page.
+    fn load_page(&mut self, side: usize) -> Result<(), Halt> {
+        let PairKind::StalePage(page) = self.pair.kind else { return Ok(()) };
+        let (user, request) = (&mut self.users[side], self.driver.steps[page].request.clone());
+
+        let reply = self.driver.send(user, page, &request)?;
+        self.trial.requests.extend(reply.and_then(|(reply, _)| reply.call).map(|id| (id, side)));
+        self.driver.send_steps(user, |step, _| (page + 1..self.pair.steps[side]).contains(&step))
     }
 
     fn hold(&mut self, side: usize, point: &Point) -> Result<(), Halt> {
@@ -305,65 +312,7 @@ impl TrialRun<'_, '_, '_> {
         Ok(())
     }
 
-    fn cut(&mut self, point: &Point) -> Result<(), Halt> {
-        let id = self.start_until_caught(A, point, Action::Cut)?;
-        self.release();
-        self.finish(A, id)?;
-        for previous in [A, B, B] {
-            if self.trial.replies[previous]
-                .as_ref()
-                .is_some_and(|it| !(200..500).contains(&it.status))
-            {
-                self.driver.run.advance(HOLD_MAX)?;
-                self.driver.run.until(LONG_WAIT, |run| run.world.unready_machine().is_none())?;
-                self.send(B)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Restarts the worker at this call, and waits for it to make the call again.
-    fn crash(&mut self, point: &Point) -> Result<(), Halt> {
-        let start = self.driver.run.world.record.calls.len();
-        let id = self.start_until_caught(A, point, Action::Crash)?;
-        let first = self.driver.run.world.record.calls.len();
-        self.release();
-        let Some((_, trapped, _)) = self.trial.held else { return self.finish(A, id) };
-        let earlier = Vec::from_iter(service_calls(self.driver.run, start));
-        let written = earlier.iter().filter(|(_, call)| call.may_write());
-        let job_data = set_of(written.map(|(_, call)| (call.kind.to, target(call).to_owned())));
-        let crashed_at = self.driver.run.world.record.calls[trapped].sent;
-        self.trial.has_interrupted_more = earlier.iter().any(|(other, call)| {
-            let is_pending = call.ended.is_none_or(|end| end > crashed_at) && !call.is_blocking;
-            *other != trapped && call.kind.from == point.kind.from && is_pending
-        });
-        self.driver.restart(&[point.kind.from])?;
-        self.finish(A, id)?;
-
-        let Driver { run, activity, .. } = &mut *self.driver;
-        let deadline = run.world.after(RESUME_MINUTES * 60 * SECOND);
-        let calls_max = run.world.record.calls.len() + RESUME_CALLS_MAX;
-        while !service_calls(run, first).any(|(_, call)| call.kind == point.kind) {
-            let is_over = run.world.now() >= deadline;
-            if is_over || run.world.record.calls.len() > calls_max {
-                let is_handled = service_calls(run, first).any(|(_, call)| {
-                    let is_about_job = job_data.contains(&(call.kind.to, target(call).into()));
-                    is_about_job && call.may_write() && activity.changes_something(call)
-                });
-                self.trial.job = Some(match (is_handled, is_over) {
-                    (true, _) => JobFate::Handled,
-                    (false, true) => JobFate::Abandoned,
-                    (false, false) => JobFate::Unknown,
-                });
-                return Ok(());
-            }
-            run.advance(5 * SECOND)?;
-        }
-        self.trial.job = Some(JobFate::Resumed);
-        activity.settle(run, LONG_WAIT)
-    }
-
-    fn start_until_caught(
+    pub(super) fn start_until_caught(
         &mut self,
         side: usize,
         point: &Point,
@@ -371,9 +320,9 @@ impl TrialRun<'_, '_, '_> {
     ) -> Result<Option<ConnectionId>, Halt> {
         self.driver.run.holds.traps.push(trap(point, None, action));
         let (id, work_time) = (self.start(side), self.work_time(side, u64::MAX));
-        let run = &mut *self.driver.run;
+        let Driver { run, activity, .. } = &mut *self.driver;
         run.until(run.system.recovery, |run| !run.holds.held.is_empty() || has_response(run, id))?;
-        run.until(work_time, |run| !run.holds.held.is_empty())?;
+        activity.settle_until(run, work_time, |run| !run.holds.held.is_empty())?;
         run.holds.traps.clear();
         self.trial.held = run.holds.held.first().map(|it| (side, it.0, run.world.now()..u64::MAX));
         Ok(id)
