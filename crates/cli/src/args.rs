@@ -270,15 +270,6 @@ pub(crate) enum Command {
     /// Record a run for the playground in 'splitbrain view'
     #[command(hide = true)]
     Stage(crate::stage::Stage),
-    /// Fail if a system.toml names a server outside the test, without running anything
-    #[command(hide = true)]
-    Inspect {
-        /// The system.toml
-        system: PathBuf,
-        /// Instead, print this file without the system's secrets
-        #[arg(long, value_name = "FILE")]
-        redact: Option<PathBuf>,
-    },
     /// Run a built-in node as a program that speaks Maelstrom's protocol on stdin and stdout
     #[command(
         after_help = "Example: splitbrain test -w broadcast --bin splitbrain -- node broadcast"

@@ -252,9 +252,6 @@ fn run(cli: Cli) -> Result<u8> {
         Some(Command::Merge(words)) => merge(&words.0),
         Some(Command::Build(options)) => build::build(&options),
         Some(Command::Stage(options)) => stage::stage(&options),
-        Some(Command::Inspect { system, redact }) => {
-            whole!(stack::inspect(&system, redact.as_deref()), (system, redact))
-        }
         Some(Command::Node { name, disk }) => nodes::speak(&name, disk.as_deref()),
     }
 }

@@ -32,6 +32,9 @@ const SEEDS: std::ops::Range<u64> = 0..40;
 const INJECT_RUNS: u64 = 4;
 
 pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
+    if asked.inspect {
+        return inspect(file, asked.redact.as_deref());
+    }
     if asked.rules {
         return invite_rules(file);
     }
@@ -223,7 +226,7 @@ pub(crate) fn replay(
 }
 
 /// The course asks this before and after it runs an analysis outside the simulator.
-pub(crate) fn inspect(file: &Path, redact: Option<&Path>) -> Result<u8> {
+fn inspect(file: &Path, redact: Option<&Path>) -> Result<u8> {
     let system = config::read(file)?;
 
     if let Some(output) = redact {

@@ -23,6 +23,12 @@ pub(crate) struct NewClient {
     /// Show the tables and what each request writes, with examples of checks
     #[arg(long, conflicts_with_all = ["change", "host"])]
     pub(crate) rules: bool,
+    /// Fail if the file names a server outside the test, without changing or running anything
+    #[arg(long, hide = true, conflicts_with_all = ["change", "rules", "host"])]
+    pub(crate) inspect: bool,
+    /// Instead, print this file without the system's secrets
+    #[arg(long, hide = true, requires = "inspect", value_name = "FILE")]
+    pub(crate) redact: Option<PathBuf>,
     /// The name of the client to add or replace
     #[arg(long, requires = "change", value_name = "NAME")]
     pub(crate) client: Option<String>,

@@ -115,11 +115,11 @@ fn a_fixed_address_rules_out_a_reproduction() {
         ("URL = '{db}'", "stored.run = 'redis-cli -u redis://cache.example ping | grep PONG'"),
     ] {
         write_system(env, checks);
-        check(here, "inspect system.toml", 3, &["servers outside the test"]);
+        check(here, "init system.toml --inspect", 3, &["servers outside the test"]);
     }
 
     write_system("URL = '{db}'", "");
-    check(here, "inspect system.toml", 0, &[]);
+    check(here, "init system.toml --inspect", 0, &[]);
 }
 
 #[test]
@@ -130,7 +130,8 @@ fn the_output_of_a_reproduction_is_redacted() {
     write(here, "system.toml", system);
     write(here, "output.txt", "Attempt 1: k7Qz-made-up-93xW was rejected");
 
-    let output = check(here, "inspect system.toml --redact output.txt", 0, &["was rejected"]);
+    let output =
+        check(here, "init system.toml --inspect --redact output.txt", 0, &["was rejected"]);
     assert!(!output.contains("k7Qz"), "{output}");
 }
 

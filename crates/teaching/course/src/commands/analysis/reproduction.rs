@@ -108,11 +108,11 @@ pub(super) fn run(analysis: &Path, copy: &Path, stop: &AtomicBool) -> Result<Rep
     })
 }
 
-/// Returns what `splitbrain inspect` prints. That is a process of its own, because the course is
+/// Returns what `init --inspect` prints. That is a process of its own, because the course is
 /// also built without the crates that understand `system.toml`.
 fn inspect(analysis: &Path, options: &[&str], stop: &AtomicBool) -> Result<String> {
     let mut command = Command::new(std::env::current_exe()?);
-    command.current_dir(analysis).args(["inspect", SYSTEM]).args(options);
+    command.current_dir(analysis).args(["init", SYSTEM, "--inspect"]).args(options);
 
     let printed = Mutex::new(Vec::new());
     let out = &|line: &str| printed.lock().map(|mut lines| lines.push(line.to_owned())).is_ok();
