@@ -140,12 +140,13 @@ fn a_response_time_must_hold_while_a_provider_is_silent() {
         quick = { responds = "GET /rate", within = "1s" }
     "#;
     let here = club("responds", settings, r#"{ get = "{app}/rate" }"#);
-    let test = "sim system.toml --no-races --runs 2 --shrink 0 --inject at=0.2 for=3 pause bank";
+    let inject = "sim system.toml --no-races --runs 2 --shrink 0 --inject at=0.2 for=3";
+    let test = &format!("{inject} partition between app and bank");
 
     check(&here, test, 1, &["CHECK-FAILED", "quick: GET /rate must respond within 1"]);
     fix(&here);
     check(&here, test, 0, &["checks quick"]);
-    check(&here, &test.replace("pause bank", "pause app"), 0, &["checks quick"]);
+    check(&here, &format!("{inject} pause app"), 0, &["checks quick"]);
 
     edit(&here, "system.toml", "responds = \"GET /rate", "responds = \"GET /typo");
     check(&here, test, 2, &["no client got a response to GET /typo"]);
