@@ -6,7 +6,7 @@ use std::process::Command;
 
 use super::races::{Race, check_races, edit, fix};
 use super::stack::{ROOT, check, read, write};
-use super::{SPLITBRAIN, folder};
+use super::{SPLITBRAIN, folder, told};
 
 const TRIALS: &str = "sim system.toml --only-races";
 const CLUB: &str = r#"
@@ -111,6 +111,18 @@ fn a_job_that_is_given_up_or_never_crashed_is_not_stuck() {
 
     let here = club("spared", &format!("survives = ['delay']\n{job}"), request);
     check(&here, &format!("{TRIALS} --verbose"), 0, &["a crash during POST /statement"]);
+}
+
+#[test]
+fn the_late_work_of_an_earlier_request_is_not_blamed_on_a_trial() {
+    let requests = r#"
+        { post = "{app}/loan", json.name = "{unique}" },
+        { post = "{app}/visit", json.name = "{unique}" },
+    "#;
+    let here = club("late", "env.JOB = 'remind'", requests);
+
+    let (_, text) = told(Command::new(SPLITBRAIN).args(TRIALS.split(' ')).current_dir(here));
+    assert!(!text.contains('✗') && text.contains("trials on"), "{text}");
 }
 
 #[test]

@@ -182,6 +182,25 @@ def post_sync(_):
     return 503, {}
 
 
+def post_loan(_, name):
+    with database() as sql:
+        sql("insert or ignore into loans values (?, ?, 0)", name, time.time())
+
+
+def post_visit(_, name):
+    with database() as sql:
+        sql("insert or ignore into payouts values (?, 0)", name)
+
+
+def remind():
+    """Correct: its work for a loan comes long after that request, during those of other steps."""
+    while True:
+        time.sleep(2)
+        with suppress(OSError, sqlite3.Error), database(is_atomic=True) as sql:
+            sql("update payouts set is_paid = 1 where not is_paid")
+            sql("update loans set is_due = 1 where not is_due and at < ?", time.time() - 14)
+
+
 def post_note(user, text):
     with database() as sql:
         sql("insert into notes values (?, ?)", user, text)

@@ -8,6 +8,7 @@ create table guests (name text primary key);
 create table invites (name text primary key, status text);
 create table payouts (name text primary key, is_paid int);
 create table statements (name text primary key, status text);
+create table loans (name text primary key, at real, is_due int);
 create table notes (member text, text text);
 create table seats (number int, name text);
 create table views (name text);

@@ -2,7 +2,7 @@
 //!
 //! `database`, `redis`, `activity` and `checks` watch the system, and `driver` acts as its users.
 //! `survey` learns what each step does, `trial` runs one trial, and `rewind` makes the next one
-//! cheap. `pairs` decides which trials a pair needs, and `settling` whether a fault's damage
+//! cheap. `pairs` decides which trials a pair needs, and `settling` whether a difference
 //! lasts. `explorer` goes through many pairs, and `confirmation` through one.
 //!
 //! `users` and `scarcity` set up two users who want the same last place. `burst` and `days` are

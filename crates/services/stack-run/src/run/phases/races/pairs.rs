@@ -7,13 +7,14 @@ use splitbrain_stack_model::ids::CheckId;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Start, Suspect};
 
 use super::driver::Driver;
+use super::settling::{ATTEMPTS, Suspicion};
 use super::trial::{OVER_A_SECOND, TrialRun};
-use super::{checks, rewind, scarcity, settling};
+use super::{checks, rewind, scarcity};
 use crate::check::Failure;
 use crate::check::race::RACE_ERROR;
 use crate::races::compare::{Difference, References};
 use crate::races::cuts::{cuts, is_survived};
-use crate::races::explain::{conflict, stands_alone};
+use crate::races::explain::stands_alone;
 use crate::races::facts::{Fact, FactKind, shape};
 use crate::races::gaps::Gap;
 use crate::races::plan::used_tables;
@@ -24,8 +25,6 @@ use crate::run::coordinator::Experiment;
 use crate::run::monitor::TrialNews;
 use crate::run::result::Halt;
 
-/// A schedule does not control what happens after its hold, so it may take several attempts.
-const ATTEMPTS: usize = 8;
 pub(super) const NO_WRITES_TO: &str = "no writes to ";
 pub(super) const ROWS_IN: &str = "extra rows in ";
 
@@ -171,22 +170,35 @@ impl PairTest {
             cuts.into_iter().map(|cut| Schedule::Fail(cut.into())).enumerate().collect();
     }
 
-    /// A job that only sometimes gets its work done is not a standard of what is correct.
+    /// A job that doesn't always get its work done is not a standard of what is correct.
     fn note_disagreement(&self, driver: &mut Driver<'_, '_>) {
         let step = &driver.steps[self.pair.steps[A]];
         let is_alone = matches!(self.pair.kind, PairKind::Background | PairKind::Retry);
-        let has_one_worker = step.background.is_some() && !step.has_rivals(driver.run.system);
+        let has_one_worker = !step.has_rivals(driver.run.system);
 
-        if is_alone
-            && has_one_worker
-            && driver.totals.suspects.is_empty()
-            && let Some(disagreement) = self.references.disagreement(&step.facts.concat())
-        {
+        if !is_alone || step.background.is_none() || !driver.totals.suspects.is_empty() {
+            return;
+        }
+
+        let (name, (_, reference)) = (&step.name, &self.references.trials[0]);
+        let last = reference.calls_of(None).pop().map(|id| &driver.run.world.record.calls[id]);
+        let disagreement = self.references.disagreement(&step.facts.concat());
+
+        if let Some(call) = last.filter(|call| call.is_error()) {
             driver.totals.note_uncompared(format!(
-                "the job of {}, whose result varies even without a disturbance: {disagreement}. If \
-                 that is intended, add it to `ignore` under [races]",
-                step.name
+                "the job of {name}, which ends with a failed {} even without a disturbance",
+                call.kind.signature
             ));
+        } else if let Some(disagreement) = disagreement.filter(|_| has_one_worker) {
+            driver.totals.note_uncompared(format!(
+                "the job of {name}, whose result varies even without a disturbance: \
+                 {disagreement}. If that is intended, add it to `ignore` under [races]"
+            ));
+        } else if let Some(state) = reference.facts.iter().find_map(Fact::unfinished_state) {
+            driver
+                .totals
+                .notes
+                .insert(format!("even undisturbed, the job of {name} leaves {state}"));
         }
     }
 
@@ -426,17 +438,10 @@ impl PairTest {
             self.note_oddities(driver, trial);
             return Ok(None);
         };
-        let is_lasting = match trial.cut {
-            Some(_) => settling::lasts(
-                driver,
-                (&self.pair, self.rewinds),
-                &self.references,
-                schedule,
-                &first,
-            )?,
-            None => self.recurs(driver, schedule, trial, &first)?,
-        };
-        if !is_lasting {
+        let Self { pair, rewinds, references, .. } = &*self;
+        let suspicion =
+            Suspicion { pair, rewinds: *rewinds, references, schedule, trial, difference: &first };
+        if !suspicion.lasts(driver)? {
             return Ok(None);
         }
         if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
@@ -448,38 +453,6 @@ impl PairTest {
         let is_unchanged = original.fingerprint(trial) == first.fingerprint(trial);
         let difference = if is_unchanged { original } else { first };
         Ok(Some(Found { schedule: position, trial: trial.clone(), difference, digest }))
-    }
-
-    /// Whether another trial has the same difference, and that also outlasts late work.
-    fn recurs(
-        &self,
-        driver: &mut Driver<'_, '_>,
-        schedule: &Schedule,
-        trial: &Trial,
-        first: &Difference,
-    ) -> Result<bool, Halt> {
-        let is_error = first.id == RACE_ERROR;
-        let is_same =
-            |it: &Difference| it.id == first.id && (is_error || it.subjects == first.subjects);
-        let is_conflict = is_error && conflict(&driver.run.world.record, trial).is_some();
-        // An error ends the trials of its requests, so a rewind must not be its cause.
-        let rewinds = self.rewinds && !is_error;
-        let mut again = TrialRun::prepare(driver, &self.pair, rewinds)?.run(schedule)?;
-        for _ in (1..ATTEMPTS).filter(|_| is_conflict) {
-            if self.difference(&again.trial).filter(is_same).is_none() {
-                again = TrialRun::prepare(driver, &self.pair, rewinds)?.run(schedule)?;
-            }
-        }
-        if self.difference(&again.trial).filter(is_same).is_none() {
-            return Ok(false);
-        }
-        let is_related = |late: Difference| {
-            first.subjects.is_empty() || late.subjects.iter().any(|it| first.subjects.contains(it))
-        };
-        let is_lasting = is_error
-            || self.pair.kind == PairKind::Lag
-            || self.difference(&again.much_later()?).is_some_and(is_related);
-        Ok(is_lasting)
     }
 
     /// Notes what is remarkable about a trial that has no finding.

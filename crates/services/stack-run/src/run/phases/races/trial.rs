@@ -9,11 +9,11 @@ use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind};
 use splitbrain_stack_model::time::MS;
 
-use super::activity::{LONG_WAIT, service_calls};
+use super::activity::service_calls;
 use super::database::Snapshot;
 use super::driver::{Driver, User};
 use super::{checks, rewind};
-use crate::races::facts::{Fact, FactKind};
+use crate::races::facts::Fact;
 use crate::races::plan::later_reads;
 use crate::races::step::Poll;
 use crate::races::trial::{A, B, Schedule, Trial};
@@ -142,24 +142,6 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
             checks::note_response_times(self.driver, &self.trial);
         }
         Ok(self)
-    }
-
-    /// The same trial once late work has had its chance.
-    pub(super) fn much_later(mut self) -> Result<Trial, Halt> {
-        let has_background =
-            self.pair.steps.iter().any(|it| self.driver.steps[*it].background.is_some());
-        let wait = if has_background { LONG_WAIT } else { self.driver.run.system.settle };
-        self.driver.activity.settle(self.driver.run, wait)?;
-
-        // A cache that expires meanwhile has still returned stale data.
-        let mut earlier = self.trial.facts.clone();
-        self.observe(true)?;
-        if !has_background {
-            earlier.retain(|fact| fact.subject.0 == FactKind::Read);
-            self.trial.facts.retain(|fact| fact.subject.0 != FactKind::Read);
-            self.trial.facts.extend(earlier);
-        }
-        Ok(self.trial)
     }
 
     /// Notes what the trial has changed so far, and what the later reads return.

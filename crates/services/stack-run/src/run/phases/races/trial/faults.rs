@@ -10,6 +10,7 @@ use crate::races::points::Cut;
 use crate::races::trial::{A, B, Trial};
 use crate::run::components::Action;
 use crate::run::phases::races::activity::{LONG_WAIT, service_calls};
+use crate::run::phases::races::driver::Driver;
 use crate::run::phases::waiting::{LONGEST_LEASE, doze};
 use crate::run::result::Halt;
 
@@ -20,8 +21,9 @@ const JOB_WAIT: u64 = 10 * 60 * SECOND;
 /// No wait continues after this many calls.
 pub(in crate::run::phases::races) const CALLS_MAX: usize = 50_000;
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::run::phases::races) enum Absence {
+    Moment,
     Minute,
     LongestLease,
 }
@@ -93,23 +95,26 @@ impl TrialRun<'_, '_, '_> {
         Ok(())
     }
 
-    /// Lets time pass. A client that has not been told of a success then comes back and tries
+    /// Lets time pass. A client whose request a fault has failed then comes back and tries
     /// again, unless the trial `is_settled`.
     pub(in crate::run::phases::races) fn return_later(
         &mut self,
         absence: Absence,
         is_settled: &dyn Fn(&Trial) -> bool,
     ) -> Result<(), Halt> {
+        let Driver { run, activity, .. } = &mut *self.driver;
         match absence {
-            Absence::Minute => self.driver.activity.settle(self.driver.run, LONG_WAIT)?,
+            Absence::Moment => activity.settle(run, run.system.settle)?,
+            Absence::Minute => activity.settle(run, LONG_WAIT)?,
             Absence::LongestLease => {
-                self.trial.is_cut_short |= !doze(self.driver.run, LONGEST_LEASE, CALLS_MAX)?;
+                self.trial.is_cut_short |= !doze(run, LONGEST_LEASE, CALLS_MAX)?
             }
         }
         self.observe(true)?;
 
         let last = self.trial.replies.iter().flatten().next_back();
-        if last.is_some_and(|reply| !reply.is_success()) && !is_settled(&self.trial) {
+        let has_failed = self.trial.cut.is_some() && last.is_some_and(|reply| !reply.is_success());
+        if has_failed && !is_settled(&self.trial) {
             self.send(B)?;
             self.observe(true)?;
         }
