@@ -53,6 +53,15 @@ fn with_two_services(name: &str, work: &str) -> Project {
     project
 }
 
+/// Leaves only the overlaps, for scripts that don't handle a full disk or a crash.
+fn without_faults(project: Project) -> Project {
+    let system = std::fs::read_to_string(project.here.join("system.toml")).expect("it was written");
+    let limits = "machines.app.survives = ['delay']\nmachines.worker.survives = ['delay']\n";
+
+    project.write("system.toml", &(system + limits));
+    project
+}
+
 /// Ships each of `jobs` that exists, with a pause of this many seconds before each round.
 fn poll(seconds: &str, jobs: &str, ship: &str) -> String {
     format!("while sleep {seconds}; do for job in {jobs}; do [ -e $job ] && {ship}; done; done")
@@ -169,11 +178,8 @@ fn workers_may_record_which_of_them_has_done_each_job() {
     let ship = format!("{CLAIM} && {}", SHIP.replace("echo $id", "echo $id $HOSTNAME"));
 
     for (name, order, seconds) in [("signed", ORDER, "1"), ("signed-batch", two_jobs, "5")] {
-        with_workers(name, "data", order, &poll(seconds, "new/*", &ship)).run(
-            RACES,
-            0,
-            &["passed"],
-        );
+        let project = with_workers(name, "data", order, &poll(seconds, "new/*", &ship));
+        without_faults(project).run(RACES, 0, &["passed"]);
     }
 }
 
@@ -183,7 +189,10 @@ fn a_hold_does_not_outlast_a_claim() {
         [ $(($(date +%s) - $(date -r $old +%s))) -gt 10 ] && mv $old new/again; done; true";
     let ship = format!("touch -c $job && {CLAIM} && {SHIP}");
 
-    with_workers("lease", "data", ORDER, &poll(expire, "new/*", &ship)).run(RACES, 0, &["passed"]);
+    // Only a fault between shipping and removing a job makes its claim expire.
+    let project = with_workers("lease", "data", ORDER, &poll(expire, "new/*", &ship));
+    project.run(RACES, 1, &["its remove file fails", "repeated job"]);
+    without_faults(project).run(RACES, 0, &["passed"]);
 }
 
 #[test]

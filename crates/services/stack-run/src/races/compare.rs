@@ -8,7 +8,7 @@ use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrecy, secrecy};
 use splitbrain_term::text::plural;
 
-use super::exceptions::Comparison;
+use super::exceptions::{Comparison, overshoots};
 use super::facts::{CHANGE, Fact, FactKind, Fields, MASKED, Subject, is_word, shape, without};
 use super::mask::{Mask, View, differing};
 use super::trial::{A, B, Reply, Schedule, Trial};
@@ -103,10 +103,15 @@ impl References {
         let error = self.new_error(trial).filter(|_| !is_repeat);
         let has_two_winners = self.has_two_winners(trial);
         let is_unretried = trial.cut.is_some() && trial.replies[B].is_none();
+        let is_overdone = !surplus.is_empty()
+            || subjects.iter().any(|subject| {
+                let mut rows = actual.get(subject).into_iter().flatten();
+                rows.any(|row| overshoots(row, expected.get(subject)))
+            });
         let id = match error {
             Some(_) => RACE_ERROR,
             None if subjects.is_empty() && !has_two_winners => return None,
-            None if is_unretried && surplus.is_empty() => RACE_SUCCESS,
+            None if is_unretried && !is_overdone => RACE_SUCCESS,
             None if is_repeat => RACE_RETRY,
             None => RACE_DATA,
         };
@@ -176,6 +181,9 @@ impl References {
             };
 
             comparison.allow_harmless_calls();
+            if self.kind == PairKind::Timers || !trial.calls_of(None).is_empty() {
+                comparison.allow_other_workers();
+            }
             if let Some(cut) = &trial.cut {
                 comparison.allow_aftermath(cut, &self.request);
             } else if self.kind == PairKind::Reload {

@@ -55,6 +55,16 @@ impl Comparison<'_> {
         }
     }
 
+    /// Jobs that record their worker share that value if one worker happens to do them all.
+    pub(super) fn allow_other_workers(&mut self) {
+        for subject in differing(&self.actual, &self.expected) {
+            let (actual, expected) = self.count(&subject);
+            if subject.0 == FactKind::Duplicate && actual < expected {
+                self.agree(&subject);
+            }
+        }
+    }
+
     /// A page may count how often it is loaded.
     pub(super) fn allow_statistics(&mut self, request: &str) {
         for subject in differing(&self.actual, &self.expected) {
@@ -108,7 +118,7 @@ impl Comparison<'_> {
             let Some(mut rows) = self.actual.get(&subject).cloned() else { continue };
             let count = rows.len();
             rows.retain(|row| {
-                !self.records_failure(&subject, row) || self.overshoots(&subject, row)
+                !self.records_failure(&subject, row) || overshoots(row, self.expected.get(&subject))
             });
             if rows.len() == count || matches!(subject.0, FactKind::Called | FactKind::Read) {
                 continue;
@@ -133,7 +143,7 @@ impl Comparison<'_> {
         for subject in differing(&self.actual, &self.expected).iter().filter(|_| has_given_up) {
             let (actual, expected) = self.count(subject);
             let mut rows = self.actual.get(subject).into_iter().flatten();
-            if actual <= expected && !rows.any(|row| self.overshoots(subject, row)) {
+            if actual <= expected && !rows.any(|row| overshoots(row, self.expected.get(subject))) {
                 self.agree(subject);
             }
         }
@@ -223,18 +233,6 @@ impl Comparison<'_> {
         })
     }
 
-    /// Whether a number in a row has moved further than it does in the reference.
-    fn overshoots(&self, subject: &Subject, row: &Fields) -> bool {
-        let size = |values: &Vec<String>| Some(millionths(values.first()?)?.abs());
-        let mut changes = row.iter().filter(|((_, path), _)| path.ends_with(CHANGE));
-
-        changes.any(|(field, values)| {
-            let usual = self.expected.get(subject).into_iter().flatten();
-            let largest = usual.filter_map(|usual| size(usual.get(field)?)).max();
-            largest.is_some() && size(values) > largest
-        })
-    }
-
     /// Whether the provider has accepted a call that it never gets otherwise, such as a refund.
     fn is_undone(&self, effect: Effect) -> bool {
         self.trial.effects.iter().any(|(name, other)| {
@@ -275,6 +273,17 @@ impl Comparison<'_> {
         self.actual.retain(|(kind, _), _| !is_left_out(*kind));
         self.expected.retain(|(kind, _), _| !is_left_out(*kind));
     }
+}
+
+/// Whether a number in a row has moved further than it does in any of the reference's rows.
+pub(super) fn overshoots(row: &Fields, usual: Option<&Vec<Fields>>) -> bool {
+    let size = |values: &Vec<String>| Some(millionths(values.first()?)?.abs());
+    let mut changes = row.iter().filter(|((_, path), _)| path.ends_with(CHANGE));
+
+    changes.any(|(field, values)| {
+        let largest = usual.into_iter().flatten().filter_map(|it| size(it.get(field)?)).max();
+        largest.is_some() && size(values) > largest
+    })
 }
 
 /// Whether a field has a value such as `failed`, or a name such as `last_error` and any value.

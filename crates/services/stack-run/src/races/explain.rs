@@ -176,7 +176,10 @@ fn effect(record: &Record, trial: &Trial, difference: &Difference) -> String {
         None => "both succeed, although only one should".into(),
         Some((FactKind::Read, name)) => format!("{name} returns different data"),
         Some((FactKind::Called, name)) => format!("the calls to {name} differ"),
-        Some((FactKind::Duplicate, name)) => format!("two rows get the same {name}"),
+        Some(subject @ (FactKind::Duplicate, name)) if difference.surplus.contains(subject) => {
+            format!("two rows get the same {name}")
+        }
+        Some((FactKind::Duplicate, name)) => format!("two rows no longer share their {name}"),
         Some((FactKind::Key, name)) => format!("the key {name} ends up with a different value"),
         Some((FactKind::NewFile | FactKind::File, name)) => {
             format!("{name} ends up with different contents")
