@@ -18,11 +18,14 @@ pub struct TableOutline {
     /// Each column's name, and its name in a query.
     pub columns: Vec<(String, String)>,
     pub keys: BTreeSet<String>,
+    /// The columns in which ordinary use has given several rows the same value.
+    pub repeating: BTreeSet<String>,
 }
 
 #[derive(Clone)]
 pub struct RequestOutline {
     pub name: String,
+    pub may_write: bool,
     pub has_job: bool,
     pub is_webhook: bool,
     pub writes: BTreeMap<Subject, Write>,
@@ -65,6 +68,7 @@ impl Step {
 
         RequestOutline {
             name: self.name.clone(),
+            may_write: self.writes || self.writes_logs,
             has_job: self.background.is_some(),
             is_webhook: self.webhook.is_some(),
             writes,

@@ -131,7 +131,15 @@ impl Table {
 
     pub(crate) fn outline(&self) -> TableOutline {
         let keys = self.columns.iter().filter(|column| column.is_key);
+
+        let mut seen = BTreeSet::new();
+        let cells = self.rows.added.iter().flat_map(|line| self.row(line));
+        let repeats = cells.filter(|(column, value)| {
+            !value.is_null() && !seen.insert((column.clone(), value.to_string()))
+        });
+
         TableOutline {
+            repeating: repeats.map(|(column, _)| column).collect(),
             sql: self.sql.clone(),
             columns: self.columns.iter().map(|it| (it.name.clone(), it.sql.clone())).collect(),
             keys: keys.map(|column| column.name.clone()).collect(),

@@ -33,7 +33,11 @@ pub(crate) fn invitation(outline: &Outline, file: &str) -> String {
     text += "\nRequests\n";
     for request in &outline.requests {
         let writes = Vec::from_iter(request.writes.iter().map(|write| describe(outline, write)));
-        let writes = if writes.is_empty() { "no writes seen".into() } else { writes.join("; ") };
+        let writes = match writes.is_empty() {
+            true if request.may_write => "changes only times, or nothing that is compared".into(),
+            true => "no writes seen".into(),
+            false => writes.join("; "),
+        };
         let job = if request.has_job { " (with background work)" } else { "" };
         text += &entry(&request.name, &format!("{writes}{job}"));
     }
@@ -115,7 +119,8 @@ fn one_per_parent(outline: &Outline) -> Option<String> {
     inserts.find_map(|(_, (_, name), write)| {
         let is_reference =
             |column: &&String| matches!(&words(column)[..], [_, .., last] if last == "id");
-        let parent = write.columns.iter().find(is_reference)?;
+        let mut unique = write.columns.difference(&outline.tables.get(name)?.repeating);
+        let parent = unique.find(is_reference)?;
         let (table, sql) = column(outline, name, parent)?;
 
         let sql = format!("select {sql} from {} group by 1 having count(*) > 1", table.sql);

@@ -46,6 +46,8 @@ pub(super) fn use_system(driver: &mut Driver<'_, '_>) -> Result<Outline, Halt> {
         }
     }
 
+    driver.database.snapshot(driver.run, true)?;
+
     // The trials' database client has to make room for that of the snapshot.
     let world = &mut driver.run.world;
     if let Some(operator) = world.system.operator.filter(|host| world.hosts[*host].is_running) {
