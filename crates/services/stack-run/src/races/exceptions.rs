@@ -65,7 +65,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// A page may count how often it is loaded.
+    /// A page may count how often it is loaded, and keep a numbered row for each time.
     pub(super) fn allow_statistics(&mut self, request: &str) {
         for subject in differing(&self.actual, &self.expected) {
             let rows = self.actual.get(&subject).into_iter().flatten();
@@ -74,7 +74,8 @@ impl Comparison<'_> {
 
             // Two loads have added one each.
             let is_counter = has_numbers && changes.all(|(_, by)| by == &["2"]);
-            if is_counter || !has_numbers && self.is_unused(&subject) {
+            if is_counter || !has_numbers && self.is_unused(&subject) || self.is_numbered(&subject)
+            {
                 self.warnings.push(format!("each reload of {request} writes to {}", subject.1));
                 self.agree(&subject);
             }
@@ -243,6 +244,23 @@ impl Comparison<'_> {
                 && is_accepted
                 && !is_usual
         })
+    }
+
+    /// Whether a new row has, apart from its ID, the number that a counter of loads has reached.
+    fn is_numbered(&self, subject: &Subject) -> bool {
+        let facts = &self.trial.facts;
+        let mut counts = facts.iter().flat_map(|fact| {
+            let counters =
+                fact.fields.iter().filter(|((_, path), by)| path == CHANGE && **by == ["2"]);
+            counters
+                .filter_map(|((column, _), _)| fact.fields.get(&(column.clone(), String::new())))
+        });
+
+        let rows = facts.iter().filter(|fact| fact.subject == *subject);
+        let cells =
+            rows.flat_map(|row| &row.fields).filter(|((column, _), _)| !column.ends_with("id"));
+        subject.0 == FactKind::Inserted
+            && counts.any(|count| cells.clone().filter(|(_, value)| *value == count).count() == 1)
     }
 
     fn is_unused(&self, (kind, table): &Subject) -> bool {

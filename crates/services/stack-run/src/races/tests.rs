@@ -88,6 +88,25 @@ fn a_mask_keeps_the_values_that_two_rows_share() {
 }
 
 #[test]
+fn a_reload_may_log_the_loads_that_it_counts() {
+    let is_reported = |first: Value, second: Value| {
+        let once = trial([200; 2], &json!([[{"hits": 0}, {"hits": 1}], first]));
+        let reloaded = trial([200; 2], &json!([[{"hits": 0}, {"hits": 2}], first, second]));
+
+        let references = References {
+            kind: PairKind::Reload,
+            request: String::new(),
+            used_tables: ["t".to_owned()].into(),
+            trials: vec![(Schedule::ONCE, once)],
+        };
+        references.compare(&reloaded).is_some()
+    };
+
+    assert!(!is_reported(json!({"id": 7, "n": 1}), json!({"id": 8, "n": 2})));
+    assert!(is_reported(json!({"id": 1, "quantity": 2}), json!({"id": 2, "quantity": 2})));
+}
+
+#[test]
 fn references_disagree_about_a_status_but_not_about_an_id() {
     let earlier = trial([200; 2], &json!([{"code": "ABC", "is": "done"}])).facts;
     let disagreement = |runs| references([200; 2], &runs).disagreement(&earlier);
