@@ -11,7 +11,7 @@ jobs: Queue[str] = Queue()
 
 
 def place(order: str) -> None:
-    db.execute("insert into orders values (%s)", order)
+    db.execute("insert into orders values (%s) on conflict do nothing", order)
     jobs.put(order)
 
 
