@@ -17,6 +17,11 @@ use super::{Answer, Entry, Recorded, Search, explore_from, search_undecided};
 use crate::Budget;
 use crate::sequential::Spec;
 
+/// The configurations that each search may visit, however few the first one has needed.
+const SEARCH_MIN: u64 = 10_000;
+/// The total budget, as a number of searches that reach their limit.
+const LONG_SEARCHES_MAX: u64 = 30;
+
 /// The constraints on the time of an operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Hold {
@@ -48,8 +53,8 @@ pub(super) fn minimal_within<S: Spec>(
     at: usize,
     budget: Budget,
 ) -> Option<Vec<Hold>> {
-    let (end, holds) = (entries[at].returned?, Vec::new());
-    Shrink { spec, begins: &[], entries, end, budget, holds, gives_up: true }.run(at)
+    let (end, holds, search_max) = (entries[at].returned?, Vec::new(), u64::MAX);
+    Shrink { spec, begins: &[], entries, end, budget, search_max, holds, gives_up: true }.run(at)
 }
 
 /// Like [`minimal`], for an object that may begin in any of the states in `begins`. If `begins` is
@@ -61,8 +66,8 @@ pub(super) fn minimal_from<S: Spec>(
     at: usize,
     budget: Budget,
 ) -> Option<Vec<Hold>> {
-    let end = entries[at].returned?;
-    Shrink { spec, begins, entries, end, budget, holds: Vec::new(), gives_up: false }.run(at)
+    let (end, holds, search_max) = (entries[at].returned?, Vec::new(), u64::MAX);
+    Shrink { spec, begins, entries, end, budget, search_max, holds, gives_up: false }.run(at)
 }
 
 struct Shrink<'a, S: Spec> {
@@ -73,6 +78,8 @@ struct Shrink<'a, S: Spec> {
     end: u32,
     /// The remaining budget.
     budget: Budget,
+    /// The most configurations that one search may take from it.
+    search_max: u64,
     holds: Vec<Hold>,
     /// Whether there is no result if the budget runs out.
     gives_up: bool,
@@ -82,9 +89,18 @@ impl<S: Spec> Shrink<'_, S> {
     fn run(mut self, at: usize) -> Option<Vec<Hold>> {
         let entries = self.entries;
         self.holds = entries.iter().map(|entry| self.most(entry)).collect();
+        let budget = self.budget.states;
         if !self.fails() {
             return None;
         }
+
+        // Freed writes can be combined in countless ways, and each new combination is compared with
+        // the earlier ones. A slightly longer explanation is not worth minutes.
+        if self.begins.is_empty() && !self.gives_up {
+            self.search_max = SEARCH_MIN.max(2 * (budget - self.budget.states));
+            self.budget.states = self.budget.states.min(LONG_SEARCHES_MAX * self.search_max);
+        }
+
         // The oldest operations are freed first, so that those that are left are close to the
         // failure.
         let mut order: Vec<usize> = (0..entries.len()).filter(|index| *index != at).collect();
@@ -151,8 +167,8 @@ impl<S: Spec> Shrink<'_, S> {
             if let Some(holds) = self.spec.holds(&entries) {
                 return !holds;
             }
-            let Search { answer, configurations } =
-                search_undecided(self.spec, &entries, self.budget);
+            let budget = Budget { states: self.budget.states.min(self.search_max), ..self.budget };
+            let Search { answer, configurations } = search_undecided(self.spec, &entries, budget);
             self.budget.states = self.budget.states.saturating_sub(configurations);
             return matches!(answer, Answer::NotLinearizable { .. });
         }
