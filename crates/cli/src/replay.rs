@@ -75,7 +75,7 @@ fn of_a_saved_run(words: &[String], consent: Consent, system: SystemReplay) -> R
         }
         _ if system != SystemReplay::default() => {
             bail!(
-                "--at, --debug, --keep and --watch need a run from 'splitbrain sim system.toml'. To step through this one, use 'splitbrain view'"
+                "--accept, --at, --debug, --keep and --watch need a run from 'splitbrain sim system.toml'. To step through this one, use 'splitbrain view'"
             )
         }
         Saved::Events(folder) => return retell(&folder, &options),

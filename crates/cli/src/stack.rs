@@ -203,6 +203,7 @@ pub(crate) fn replay(
     let action = match asked {
         SystemReplay { at: Some(step), command, .. } => ReplayAction::Pause { step, command },
         SystemReplay { keep: Some(name), .. } => ReplayAction::Keep { name },
+        SystemReplay { accept: Some(reason), .. } => ReplayAction::Accept { reason },
         SystemReplay { debug: true, .. } => ReplayAction::Debug,
         SystemReplay { watch: true, .. } => ReplayAction::Watch,
         _ => ReplayAction::Test,

@@ -32,6 +32,8 @@ mod databases;
 mod deploy;
 #[path = "machines/failover.rs"]
 mod failover;
+#[path = "machines/findings.rs"]
+mod findings;
 #[path = "machines/init.rs"]
 mod init;
 #[path = "machines/kernel.rs"]

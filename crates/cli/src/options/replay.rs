@@ -15,6 +15,9 @@ pub(crate) struct SystemReplay {
     /// Save the run next to system.toml as a regression test, which 'splitbrain sim' runs first
     #[arg(long, value_name = "NAME", group = "action", conflicts_with_all = ["json", "events"])]
     pub(crate) keep: Option<String>,
+    /// Accept the run's finding in system.toml, so that it no longer fails the test
+    #[arg(long, value_name = "REASON", group = "action", conflicts_with_all = ["json", "events"])]
+    pub(crate) accept: Option<String>,
     /// Replay a system.toml run again whenever you save a file
     #[arg(long, group = "action", conflicts_with = "events")]
     pub(crate) watch: bool,

@@ -411,7 +411,8 @@ fn a_bundles_source_map_leads_to_the_projects_file() {
     sh(&here, "mkdir src dist");
     write(&here, "src/shop.js", code);
     write(&here, "dist/main.js", &format!("{code}//# sourceMappingURL=main.js.map"));
-    for (root, source) in [("", "webpack://shop/./src/shop.js"), ("../src", "shop.js")] {
+    let webpack = ("", "webpack://shop/./src/shop.js");
+    for (root, source) in [webpack, ("../src", "shop.js"), ("/", "shop.js")] {
         let map = serde_json::json!({
             "version": 3, "sourceRoot": root, "sources": [source], "sourcesContent": [code],
             "names": [], "mappings": "AAAA;AACA;AACA;AACA",

@@ -26,7 +26,7 @@ use splitbrain_stack_run::run::{Halt, RunResult, SetupResult};
 use splitbrain_term::text::listed;
 
 use crate::evidence::experiments::{Lab, explain_failures, observe, races};
-use crate::evidence::findings::{accepted, accepted_at};
+use crate::evidence::findings::{accepted, accepted_race};
 use crate::evidence::obligations::{Subject, last_request, mistimed};
 use crate::report::{Summary, Verdict};
 use crate::search::culprits;
@@ -223,9 +223,7 @@ fn retest_races<'a>(
         }
     }
     let (mut trials, mut found) = races::retest(lab, calm, exact.recipe.races.requests())?;
-    found.retain(|it| {
-        it.failure.iter().all(|it| accepted_at(system, &it.kind(system), it.race_at()).is_none())
-    });
+    found.retain(|it| it.failure.iter().all(|it| accepted_race(system, it).is_none()));
     // A race that has been kept as a regression test fails even without `strict`.
     let fails = |run: &RunResult| {
         let recurs = exact.recipe.races.recurs_in(&run.recipe.races);

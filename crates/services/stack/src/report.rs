@@ -18,6 +18,7 @@ mod deploy;
 mod files;
 mod junit;
 mod layout;
+mod next;
 mod operations;
 mod overview;
 mod power_cuts;

@@ -1,14 +1,39 @@
-//! Parses the `[accepted]` table, which lists known findings.
+//! Parses the `[accepted]` table, which lists known findings, and looks findings up in it.
+
+use std::collections::BTreeSet;
 
 use splitbrain_term::nearest;
 
 use super::fields::{Entry, Parsed};
 use super::model::{Accepted, System};
+use crate::messages::http::names_call;
 use crate::recipe::fault::FindingKind;
 
+impl System {
+    /// The entry that accepts a finding at this call, machine or request. For a race, `data` is
+    /// what it has damaged, if that is known.
+    pub fn acceptance(
+        &self,
+        kind: &FindingKind,
+        location: Option<&str>,
+        data: Option<&BTreeSet<String>>,
+    ) -> Option<&Accepted> {
+        self.accepted.iter().find(|entry| {
+            let is_same_check = entry.kind.check.is_none() || entry.kind.check == kind.check;
+            let is_here = |at: &String| location.is_some_and(|location| names_call(at, location));
+            let is_same_place = entry.at.is_empty() || entry.at.iter().any(is_here);
+            let is_listed = |name: &String| entry.data.contains(name);
+            let is_same_data =
+                entry.data.is_empty() || data.is_some_and(|data| data.iter().all(is_listed));
+
+            entry.kind.id == kind.id && is_same_check && is_same_place && is_same_data
+        })
+    }
+}
+
 pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Accepted> {
-    let fields =
-        entry.table()?.only("an accepted finding", &["finding", "check", "at", "reason"])?;
+    let keys = ["finding", "check", "at", "data", "reason"];
+    let fields = entry.table()?.only("an accepted finding", &keys)?;
     let required = |key: &str, example: &str| {
         let why = format!("{} needs a {key}, such as {key} = {example:?}", entry.key);
         fields.read(key, Entry::text)?.ok_or_else(|| entry.error(why))
@@ -23,7 +48,8 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Accepted> {
         known.map(String::from).ok_or_else(|| field.unknown("check", name, names))
     })?;
     let at = fields.read("at", |field| locations(system, field))?.unwrap_or_default();
-    Ok(Accepted { name: entry.key.into(), kind: FindingKind { id, check }, at, reason })
+    let data = fields.read("data", Entry::texts)?.unwrap_or_default();
+    Ok(Accepted { name: entry.key.into(), kind: FindingKind { id, check }, at, data, reason })
 }
 
 /// The ID as findings spell it. Some have lowercase letters, such as `G2-item`.
@@ -85,6 +111,21 @@ mod tests {
         assert_eq!(accept("finding = 'G2-item'").unwrap(), "G2-item");
         assert!(accept("finding = 'ONCE-LOTS'").unwrap_err().contains("did you mean ONCE-LOST?"));
         assert!(accept("finding = 'xyz'").unwrap_err().contains("splitbrain explain"));
+    }
+
+    #[test]
+    fn an_entry_with_data_accepts_no_damage_to_other_data() {
+        let text = "machines.app = 'x'\nclients.c = 'x'\naccepted.a = { reason = 'r', \
+                    finding = 'RACE-DATA', at = 'POST /buy', data = ['orders', 'payments'] }";
+        let system = parse(text).unwrap();
+        let accepts = |names: Option<&[&str]>| {
+            let data = names.map(|names| names.iter().map(ToString::to_string).collect());
+            system.acceptance(&system.accepted[0].kind, Some("POST /buy"), data.as_ref()).is_some()
+        };
+
+        assert!(accepts(Some(&["payments"])));
+        assert!(!accepts(Some(&["payments", "stock"])));
+        assert!(!accepts(None));
     }
 
     #[test]

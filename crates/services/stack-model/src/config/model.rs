@@ -227,6 +227,8 @@ pub struct Accepted {
     pub kind: FindingKind,
     /// The calls or machines at which a fault may cause it. If there are none, any cause counts.
     pub at: Vec<String>,
+    /// The tables and calls that a race may damage. If there are none, any damage counts.
+    pub data: Vec<String>,
     pub reason: String,
 }
 

@@ -165,6 +165,14 @@ impl Secrets {
         replace(text, self.find_with_named(text), &BTreeMap::new());
     }
 
+    /// Like `hide`, but keeps the named values at the positions that are known to be harmless.
+    pub fn hide_unless(&self, text: &mut String, is_harmless: impl Fn(&Range<usize>) -> bool) {
+        let mut ranges = named_secrets(text);
+        ranges.retain(|range| !is_harmless(range));
+        ranges.extend(self.find(text));
+        replace(text, ranges, &BTreeMap::new());
+    }
+
     /// Redacts only the known secrets and API keys, in a text that is not all the user's.
     pub fn hide_known(&self, text: &mut String) {
         replace(text, self.find(text), &BTreeMap::new());

@@ -1,6 +1,6 @@
 //! What a report says about a race, and the patterns that races follow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use splitbrain_stack_model::config::System;
@@ -28,6 +28,8 @@ pub fn fails_test(system: &System, id: &str, harm: Option<Harm>) -> bool {
 pub struct Race {
     /// The name of request A, which `[accepted]` refers to.
     pub at: String,
+    /// The names of the tables and calls that it has damaged, which `[accepted]` refers to as well.
+    pub data: BTreeSet<String>,
     pub pattern: Pattern,
     pub harm: Harm,
     /// Whether each call belongs to A (0) or B (1).

@@ -46,6 +46,8 @@ pub struct Difference {
     pub(crate) contrasts: Vec<Contrast>,
     /// A field that has another value than in the reference, such as a job's status.
     pub(crate) wrong_value: Option<String>,
+    /// The tables and columns in which the changed rows differ.
+    pub(crate) wrong_columns: BTreeSet<(String, String)>,
     /// Whether the service rejected one of the requests.
     pub(crate) has_loser: bool,
     /// The finding's whole message, unless that is made from the other fields.
@@ -129,6 +131,7 @@ impl References {
             surplus,
             contrasts,
             wrong_value: subjects.iter().find_map(|it| wrong_value(it, &actual, &expected)),
+            wrong_columns: wrong_columns(&subjects, &actual, &expected),
             subjects,
             has_loser: self.accepted(trial).is_some(),
             ..Difference::default()
@@ -388,6 +391,23 @@ fn wrong_value(subject: &Subject, actual: &View, expected: &View) -> Option<Stri
         (is_telling && secrecy(&field.0) == Secrecy::None)
             .then(|| format!("{name} is {} instead of {}", values[0], usual[0]))
     })
+}
+
+fn wrong_columns(
+    subjects: &[Subject],
+    actual: &View,
+    expected: &View,
+) -> BTreeSet<(String, String)> {
+    let mut columns = BTreeSet::new();
+    for subject in subjects.iter().filter(|(kind, _)| *kind == FactKind::Updated) {
+        let [own, usual] = [actual, expected].map(|view| {
+            let rows = view.get(subject).into_iter().flatten();
+            BTreeSet::from_iter(rows.flatten())
+        });
+        let fields = own.symmetric_difference(&usual);
+        columns.extend(fields.map(|((column, _), _)| (subject.1.clone(), column.clone())));
+    }
+    columns
 }
 
 fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {

@@ -202,6 +202,7 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
     sides.extend(trial.requests.iter().copied());
     Race {
         at: at.into(),
+        data: damaged_data(record, trial, difference),
         pattern: pattern(record, pair, trial, difference)
             .for_store(store(record, trial, difference)),
         harm: harm(record, trial, difference),
@@ -209,6 +210,29 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
         calls: key_calls(record, trial, difference),
         differences: difference.contrasts.clone(),
     }
+}
+
+/// The tables and calls that differ, or the statement behind an error. A later read only counts if
+/// nothing else shows the damage.
+pub(crate) fn damaged_data(
+    record: &Record,
+    trial: &Trial,
+    difference: &Difference,
+) -> BTreeSet<String> {
+    let names = |are_reads: bool| {
+        let subjects = difference.subjects.iter();
+        let subjects = subjects.filter(|(kind, _)| (*kind == FactKind::Read) == are_reads);
+        set_of(subjects.map(|(_, name)| name.clone()))
+    };
+
+    let mut data = names(false);
+    if difference.error.is_some() {
+        data.extend(conflict(record, trial).map(|call| call.kind.signature.to_string()));
+    } else if data.is_empty() {
+        data = names(true);
+    }
+
+    if data.is_empty() { [RESPONSES.into()].into() } else { data }
 }
 
 pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> Harm {
@@ -416,21 +440,42 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     tables.extend(all().filter(|it| calls[*it].may_write()).map(|it| target(&calls[it])));
     let mut seen = BTreeSet::new();
     for table in tables.into_iter().filter(|it| seen.insert(*it)) {
-        let sides = [Some(A), Some(B), None].map(|it| accesses(record, &trial.calls_of(it), table));
+        let sides = [Some(A), Some(B), None]
+            .map(|side| accesses(record, &trial.calls_of(side), table, difference));
         chosen.extend((0..3).flat_map(|rank| sides.iter().filter_map(move |it| it[rank])));
     }
     chosen.extend(all());
     chosen
 }
 
-/// One side's first write to a table, the read before it, and the commit after it. If it never
-/// read the table, its second write may explain a deadlock.
-fn accesses(record: &Record, ids: &[CallId], table: &str) -> [Option<CallId>; 3] {
+/// Whether a write assigns one of the columns that have ended up wrong.
+fn sets_wrong_column(write: &Call, difference: &Difference) -> bool {
+    let text = write.text.to_lowercase();
+    let Some((_, rest)) = text.split_once(" set ") else { return false };
+    let assignments = rest.split(" where ").next().unwrap_or_default().split(',');
+    let targets = assignments.filter_map(|assignment| Some(assignment.split_once('=')?.0));
+    let is_punctuation = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    let names = targets.filter_map(|name| name.split(is_punctuation).rfind(|it| !it.is_empty()));
+    let names = set_of(names);
+
+    let mut columns = difference.wrong_columns.iter().filter(|(table, _)| table == target(write));
+    columns.any(|(_, column)| names.contains(column.to_lowercase().as_str()))
+}
+
+/// One side's write that has damaged a table, or else its first, with the read before it and the
+/// commit after it. If it never read the table, its second write may explain a deadlock.
+fn accesses(
+    record: &Record,
+    ids: &[CallId],
+    table: &str,
+    difference: &Difference,
+) -> [Option<CallId>; 3] {
     let is_commit = |it: &CallId| record.calls[*it].kind.signature.commit.is_some();
     let own =
         ids.iter().copied().filter(|it| target(&record.calls[*it]) == table && !is_commit(it));
     let mut writes = own.clone().filter(|it| record.calls[*it].may_write());
-    let write = writes.next();
+    let harmful = writes.clone().find(|it| sets_wrong_column(&record.calls[*it], difference));
+    let write = harmful.or(writes.clone().next());
     let mut reads = own.filter(|it| !record.calls[*it].may_write());
     let read = reads
         .clone()
@@ -440,5 +485,5 @@ fn accesses(record: &Record, ids: &[CallId], table: &str) -> [Option<CallId>; 3]
     let uncommitted = write.filter(|it| record.calls[*it].class == CallClass::UncommittedWrite);
     let commit =
         uncommitted.and_then(|write| ids.iter().copied().find(|it| *it > write && is_commit(it)));
-    [write, read.or(writes.next()), commit]
+    [write, read.or(writes.find(|it| Some(*it) != write)), commit]
 }

@@ -98,6 +98,10 @@ pub struct Sighting {
     pub difference: Option<u64>,
     /// The tables or the statement that it is about.
     pub subjects: BTreeSet<String>,
+    /// See [`Race::data`](crate::check::race::Race::data).
+    pub data: BTreeSet<String>,
+    /// If the file accepts it only as long as it damages certain data, that data.
+    pub accepted_data: Option<Vec<String>>,
     pub harm: Harm,
     /// Whether it is still worth reporting if its requests also get an error.
     pub stands_alone: bool,
@@ -186,13 +190,16 @@ impl Sighting {
     pub fn repeats(&self, earlier: &Self) -> bool {
         let is_same_request = self.suspect.requests.contains(&earlier.suspect.requests[A]);
         let is_same_data = !self.subjects.is_disjoint(&earlier.subjects);
-        self.difference.is_some() && is_same_request && is_same_data
+        let is_beyond_entry =
+            earlier.accepted_data.is_some() && self.accepted_data != earlier.accepted_data;
+        self.difference.is_some() && is_same_request && is_same_data && !is_beyond_entry
     }
 
     /// Whether this pair's requests are known to get an error, so that it needs no further trials.
     pub(crate) fn settles(&self, pair: &Pair) -> bool {
         let is_about_request = !matches!(pair.kind, PairKind::Days(_));
-        self.id == RACE_ERROR && self.suspect.pair.steps == pair.steps && is_about_request
+        let is_open_error = self.id == RACE_ERROR && self.accepted_data.is_none();
+        is_open_error && self.suspect.pair.steps == pair.steps && is_about_request
     }
 
     /// Whether it adds nothing to a suspect from an earlier shard.

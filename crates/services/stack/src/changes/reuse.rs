@@ -11,7 +11,6 @@ use splitbrain_stack_run::races::trial::{PairOutcome, PairResult, Trials};
 use splitbrain_stack_run::run::RunResult;
 
 use super::calls::{self, BACKGROUND};
-use crate::evidence::findings::accepted_at;
 use crate::search::KnownPoints;
 
 #[derive(Default, Serialize, Deserialize)]
@@ -125,7 +124,7 @@ impl Reuse {
             PairOutcome::Passed | PairOutcome::Unfinished => true,
             PairOutcome::Race(id, request) => {
                 let kind = FindingKind { id: id.clone(), check: None };
-                accepted_at(system, &kind, Some(request)).is_some()
+                system.acceptance(&kind, Some(request), None).is_some()
             }
             PairOutcome::Unknown => false,
         });

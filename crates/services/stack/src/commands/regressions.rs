@@ -8,14 +8,14 @@ use anyhow::{Context, Result};
 use splitbrain_core::{SharedSort, Validity};
 use splitbrain_runner::read_text;
 use splitbrain_stack_model::config::{Accepted, System};
-use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
+use splitbrain_stack_model::recipe::fault::Recipe;
 use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::run::{Halt, Mode, SetupResult};
 use splitbrain_stack_run::runner::Runner;
 use splitbrain_term::text::{plural, shown};
 
 use crate::evidence::experiments::Lab;
-use crate::evidence::findings::accepted_at;
+use crate::evidence::findings::{accepted, accepted_race};
 use crate::options::Options;
 use crate::replay::saved_run::SavedRun;
 use crate::replay::{repeat_saved, test_fix};
@@ -133,9 +133,10 @@ fn early_end(work: &str, halt: Halt) -> (&'static str, String) {
 /// The entry that accepts a verdict's failure.
 fn acceptance<'a>(verdict: &Verdict<'a>) -> Option<&'a Accepted> {
     let (system, (result, failure)) = (verdict.system, verdict.failure()?);
-    let cause = culprits(system, result);
-    let at = failure.race_at().or(cause.last().map(Fault::location));
-    accepted_at(system, &failure.kind(system), at)
+    match failure.race {
+        Some(_) => accepted_race(system, failure),
+        None => accepted(system, &failure.kind(system), &culprits(system, result)),
+    }
 }
 
 /// An accepted finding may hide the one that the test is about, so this looks past it.

@@ -1,5 +1,6 @@
 //! The `replay` command for a `system.toml`: finds the run, and passes it to one of the actions.
 
+mod accept;
 mod debug;
 mod keep;
 mod retest;
@@ -54,6 +55,9 @@ pub enum ReplayAction {
     Keep {
         name: String,
     },
+    Accept {
+        reason: String,
+    },
     Watch,
 }
 
@@ -79,7 +83,7 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
     }
 
     let build = &|| (options.build)(&saved.recipe.file);
-    if options.action != ReplayAction::Watch {
+    if !matches!(options.action, ReplayAction::Watch | ReplayAction::Accept { .. }) {
         build()?;
     }
     let session = Session::here(options.json);
@@ -90,6 +94,7 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
         ReplayAction::Pause { step, command } => debug::pause(&replay, *step, command),
         ReplayAction::Debug => debug::stop_at_breakpoints(&Replay { rows: 0, ..replay }),
         ReplayAction::Keep { name } => keep::keep(&replay, name),
+        ReplayAction::Accept { reason } => accept::accept(&saved, reason),
         ReplayAction::Watch => watch::watch(Replay { rows: 0, ..replay }, build),
     }
 }

@@ -54,6 +54,7 @@ pub(crate) fn print(verdict: &Verdict<'_>, run: Option<&Path>, session: &Session
         let mut json = verdict.json();
         json["story"] = report::timeline_lines(verdict).into();
         json["run"] = run.map(|path| path.display().to_string()).into();
+        json["next"] = verdict.next_json(run);
         json["without_faults"] = verdict.costs.clone();
         write_err(&screen)?;
         write_json_out(&format!("{json:#}"))?;

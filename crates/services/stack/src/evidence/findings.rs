@@ -8,7 +8,6 @@
 use std::collections::BTreeSet;
 
 use splitbrain_stack_model::config::{Accepted, System};
-use splitbrain_stack_model::messages::http::names_call;
 use splitbrain_stack_model::recipe::fault::{Fault, FindingKind, Recipe};
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::run::RunResult;
@@ -54,21 +53,13 @@ pub(crate) fn accepted<'a>(
     kind: &FindingKind,
     cause: &[Fault],
 ) -> Option<&'a Accepted> {
-    accepted_at(system, kind, cause.last().map(Fault::location))
+    system.acceptance(kind, cause.last().map(Fault::location), None)
 }
 
-/// The entry that accepts a finding at this call, machine or request.
-pub(crate) fn accepted_at<'a>(
-    system: &'a System,
-    kind: &FindingKind,
-    location: Option<&str>,
-) -> Option<&'a Accepted> {
-    system.accepted.iter().find(|entry| {
-        entry.kind.id == kind.id
-            && (entry.kind.check.is_none() || entry.kind.check == kind.check)
-            && (entry.at.is_empty()
-                || entry.at.iter().any(|it| location.is_some_and(|at| names_call(it, at))))
-    })
+/// The entry that accepts a race.
+pub(crate) fn accepted_race<'a>(system: &'a System, failure: &Failure) -> Option<&'a Accepted> {
+    let data = failure.race.as_ref().map(|race| &race.data);
+    system.acceptance(&failure.kind(system), failure.race_at(), data)
 }
 
 /// The further findings of a run's checks that no entry accepts, with their secrets redacted.

@@ -9,7 +9,7 @@ use splitbrain_stack_run::run::{Halt, Mode, RunResult};
 
 use super::{Pipeline, Progress, Results};
 use crate::evidence::experiments::{observe, races};
-use crate::evidence::findings::{Group, accepted_at};
+use crate::evidence::findings::{Group, accepted_race};
 use crate::jobs::Jobs;
 use crate::options::Races;
 use crate::replay::repeat;
@@ -75,18 +75,20 @@ impl<'s> Pipeline<'_, 's> {
         outcome.map(|()| results.examples.is_empty() || self.options.keep_going)
     }
 
-    /// Whether one of these runs has the same finding at the same request.
+    /// Whether one of these runs has the same finding at the same request. An accepted finding
+    /// never stands for one that isn't.
     pub(super) fn is_listed(&self, found: &[RunResult], result: &RunResult) -> bool {
         let key = |run: &RunResult| {
             let failure = run.failure.as_ref()?;
-            Some((failure.kind(self.system), failure.race_at().map(String::from)))
+            let is_accepted = accepted_race(self.system, failure).is_some();
+            Some((failure.kind(self.system), failure.race_at().map(String::from), is_accepted))
         };
         found.iter().any(|run| key(run) == key(result))
     }
 
     fn announce(&self, result: &RunResult) {
         if let Some(failure) = &result.failure
-            && accepted_at(self.system, &failure.kind(self.system), failure.race_at()).is_none()
+            && accepted_race(self.system, failure).is_none()
         {
             let message = &result.redacted_message();
             (self.progress)(Progress::Found { id: failure.id(), seed: 0, message });
@@ -98,7 +100,7 @@ impl<'s> Pipeline<'_, 's> {
         for (id, request) in results.reuse.combine_trials(trials) {
             let kind = FindingKind { id, check: None };
             results.findings.groups.push(Group {
-                accepted: accepted_at(self.system, &kind, Some(&request)),
+                accepted: self.system.acceptance(&kind, Some(&request), None),
                 kind,
                 causes: vec![Vec::new()],
                 request: Some(request),
@@ -121,7 +123,7 @@ impl<'s> Pipeline<'_, 's> {
     fn add_race(&self, result: RunResult, results: &mut Results<'s>) {
         let Some(failure) = &result.failure else { return };
         let (system, kind) = (self.system, failure.kind(self.system));
-        let accepted = accepted_at(system, &kind, failure.race_at());
+        let accepted = accepted_race(system, failure);
         let is_shown_in_full =
             failure.fails_test(system) && (results.examples.is_empty() || self.options.keep_going);
         if accepted.is_none() && !is_shown_in_full {

@@ -17,7 +17,7 @@ use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SlowRequest, Tri
 
 use super::{Execute, Pipeline, Progress};
 use crate::evidence::experiments::{Lab, races};
-use crate::evidence::findings::accepted_at;
+use crate::evidence::findings::accepted_race;
 use crate::jobs::{Jobs, Priority};
 use crate::options::{Clock, Options};
 
@@ -205,9 +205,8 @@ impl Pipeline<'_, '_> {
     /// Returns whether it is a race that the file does not accept.
     fn announce_confirmation(&self, sighting: &Sighting, run: &RunResult) -> bool {
         let system = self.system;
-        let is_news = run.failure.as_ref().is_some_and(|failure| {
-            accepted_at(system, &failure.kind(system), failure.race_at()).is_none()
-        });
+        let is_news =
+            run.failure.as_ref().is_some_and(|failure| accepted_race(system, failure).is_none());
         if is_news {
             (self.progress)(Progress::RaceConfirmed(run));
         } else if races::dismisses(run, sighting) {
@@ -342,5 +341,6 @@ impl Monitor for ShardMonitor<'_, '_> {
 fn is_accepted(system: &System, sighting: &Sighting) -> bool {
     let kind = FindingKind { id: sighting.id.into(), check: None };
     let is_about_check = sighting.difference.is_none();
-    !is_about_check && accepted_at(system, &kind, Some(&sighting.suspect.requests[A])).is_some()
+    let request = &sighting.suspect.requests[A];
+    !is_about_check && system.acceptance(&kind, Some(request), Some(&sighting.data)).is_some()
 }

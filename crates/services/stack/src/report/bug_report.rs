@@ -4,6 +4,7 @@
 //! Text from the user's programs and files appears only in code blocks, code spans and escaped
 //! diagram labels, so it cannot add links, images or mentions to an issue.
 
+mod config;
 mod diagram;
 mod markdown;
 mod versions;
@@ -304,10 +305,11 @@ impl Report<'_> {
     }
 
     fn steps(&self) -> String {
+        let config = config::redacted(&self.config, &self.result.record.secrets);
         let mut text = format!(
             "Start the servers and clients listed in the test's configuration. A server's name in \
              braces stands for its address.\n\n{}",
-            block("toml", &self.redact(&self.config)),
+            block("toml", &self.without_paths(config)),
         );
         if self.failure.race.is_some() {
             text += match self.trial_kind() {
@@ -360,6 +362,10 @@ impl Report<'_> {
     fn redact(&self, text: &str) -> String {
         let mut text = text.to_owned();
         self.result.record.secrets.hide(&mut text);
+        self.without_paths(text)
+    }
+
+    fn without_paths(&self, mut text: String) -> String {
         let home = std::env::home_dir().unwrap_or_default();
         for (path, short) in [(&self.system.directory, "./"), (&home, "~/")] {
             // A short path such as /app could just as well be part of a URL.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::time::{MS, SECOND};
-use splitbrain_term::text::{shown, width};
+use splitbrain_term::text::{shown, width, wrap};
 
 use super::rows::{Row, RowKind};
 
@@ -12,6 +12,8 @@ const PARTIES_MAX: usize = 30;
 /// A narrower timeline with source lines only shows its times if it lasts at least `BRIEF`.
 const WIDE: usize = 100;
 const BRIEF: u64 = 200 * MS;
+/// How far the rest of a long statement is indented beyond its row's label.
+const CONTINUATION_INDENT: usize = 5;
 const MINUTE: u64 = 60 * SECOND;
 /// Anything longer is a listing, whose statements are not compared with each other.
 const TIMELINE_ROWS_MAX: usize = 24;
@@ -44,11 +46,29 @@ pub(super) fn lines(rows: &[Row], columns: usize) -> Vec<(RowKind, String)> {
         let head = format!("{}{} {label}{parties} ", steps[at], times[at]);
         let source = source(row, &files, columns / 4).unwrap_or_default();
         let room = columns.saturating_sub(width(&head) + width(&source));
-        let words = row.words(neighbors, room);
+        let (request, response) = row.halves(neighbors, room);
+
+        let indent = " ".repeat(width(&steps[at]) + width(&times[at]) + tags + CONTINUATION_INDENT);
+        let (words, rest) = broken(&request, &response, room, columns.saturating_sub(indent.len()));
         let padding = if source.is_empty() { 0 } else { room.saturating_sub(width(&words)) };
-        (row.kind, head + &words + &" ".repeat(padding) + &source)
+
+        let first = head + &words + &" ".repeat(padding) + &source;
+        let rest = rest.into_iter().map(move |line| format!("{indent}{line}"));
+        let kind = row.kind;
+        [first].into_iter().chain(rest).map(move |line| (kind, line))
     };
-    rows.iter().enumerate().map(line).collect()
+    rows.iter().enumerate().flat_map(line).collect()
+}
+
+/// What fits into the `room` of a row's first line, and the rest in lines of this many `columns`.
+fn broken(request: &str, response: &str, room: usize, columns: usize) -> (String, Vec<String>) {
+    if width(request) + width(response) <= room {
+        return (format!("{request}{response}"), Vec::new());
+    }
+
+    let first = wrap(request, room, "", "").into_iter().next().unwrap_or_default();
+    let rest = format!("{}{response}", request.strip_prefix(&first).unwrap_or(request));
+    (first, wrap(rest.trim_start(), columns, "", ""))
 }
 
 /// Right-aligned cells, each with a space before it. An empty column takes no room.

@@ -465,17 +465,25 @@ impl Row {
 
     /// Like `words`, but followed by the tag.
     pub(super) fn labelled_words(&self, columns: usize) -> String {
-        self.words(&[], columns) + &self.tag().map(|it| format!(" ({it})")).unwrap_or_default()
+        // A label cannot wrap, but may grow for a condition.
+        let words = shown(&self.words(&[], columns), 3 * columns);
+        words + &self.tag().map(|it| format!(" ({it})")).unwrap_or_default()
     }
 
     /// The row's request and response, shortened to this width. What differs from the similar
     /// statements among `neighbors` is kept.
     pub(super) fn words(&self, neighbors: &[Self], columns: usize) -> String {
+        let (request, response) = self.halves(neighbors, columns);
+        request + &response
+    }
+
+    /// The two parts of `words`. They exceed the width if the request has a long condition.
+    pub(super) fn halves(&self, neighbors: &[Self], columns: usize) -> (String, String) {
         let times = if self.times > 1 { format!(" ({} times)", self.times) } else { String::new() };
         if let Some(lead) = &self.lead
             && let Some(request) = self.text.strip_prefix(lead)
         {
-            return shortened_fault(lead, request, columns.saturating_sub(times.len())) + &times;
+            return (shortened_fault(lead, request, columns.saturating_sub(times.len())), times);
         }
         let is_routine = self.response.eq_ignore_ascii_case("ok") && !self.is_evidence;
         let is_needless = is_routine || self.response.is_empty();
@@ -485,7 +493,7 @@ impl Row {
             false => format!(" ⇒ {}{times}", shown(&self.response, spare.max(columns / 4))),
         };
         let others = Vec::from_iter(neighbors.iter().map(|row| row.text.as_str()));
-        shortened(&self.text, &others, columns.saturating_sub(width(&response))) + &response
+        (shortened(&self.text, &others, columns.saturating_sub(width(&response))), response)
     }
 }
 

@@ -13,6 +13,7 @@ use splitbrain_term::text::{plural, shown, span, width, wrapped};
 
 use super::code::{Code, KEY_ROWS};
 use super::layout::lines;
+use super::next::{self, Step};
 use super::overview::{Overview, Tone};
 use super::power_cuts::PowerCuts;
 use super::rows::{Formatter, RowKind};
@@ -191,7 +192,7 @@ impl<'a> Screen<'a> {
         }
         all.extend(not_tested.iter().flat_map(|it| self.labelled("not tested", it)));
         all.extend(
-            self.paragraph("To allow a known finding, list it under [accepted] with a reason."),
+            self.paragraph("To allow a known finding, run 'splitbrain replay N --accept REASON'."),
         );
         all
     }
@@ -227,8 +228,8 @@ impl<'a> Screen<'a> {
             let formatter = Formatter::new(self.verdict.system, result);
             all.extend(self.code(&Code::of_hang(&formatter).lines(1, self.columns - 2)));
         }
-        let replay =
-            self.run.map(|run| self.command(&format!("replay {run}"), "list all calls and logs"));
+        let step = |run| Step::new(&format!("replay {run}"), "list all calls and logs");
+        let replay = self.run.map(|run| self.command(&step(run)));
         let room = self.is_brief.then(|| LINES.saturating_sub(1 + all.len() + replay.iter().len()));
         let overview = Overview::new(self.verdict, undecided.is_empty(), self.columns - 2 - LABEL);
         for (label, lines, tone) in overview.fit(room) {
@@ -272,13 +273,13 @@ impl<'a> Screen<'a> {
             .map(quote)
             .find(|it| it.len() + KEY_ROWS <= room + 1)
             .unwrap_or_else(|| quote(1));
-        let rows = timeline(&formatter, failure, room.saturating_sub(quote.len() + 1).max(least));
+        let rows = self.rows(&formatter, failure, room.saturating_sub(quote.len() + 1), least);
         all.extend((!has_code || rows.len() + quote.len() < room).then(String::new));
-        all.extend(lines(&rows, self.columns).into_iter().map(|(kind, line)| match kind {
-            RowKind::Call => line,
-            RowKind::Election(_) => self.paint(BOLD, &line),
-            RowKind::Fault | RowKind::Deploy => self.paint(FAULT, &line),
-            RowKind::Log => self.paint(DIM, &line),
+        all.extend(rows.iter().map(|(kind, line)| match kind {
+            RowKind::Call => line.clone(),
+            RowKind::Election(_) => self.paint(BOLD, line),
+            RowKind::Fault | RowKind::Deploy => self.paint(FAULT, line),
+            RowKind::Log => self.paint(DIM, line),
         }));
         let has_room = !has_code || rows.len() + quote.len() <= room;
         all.extend(((has_room || !losses.is_empty()) && !rows.is_empty()).then(String::new));
@@ -286,6 +287,19 @@ impl<'a> Screen<'a> {
         all.extend(self.code(&quote));
         all.extend(footer);
         all
+    }
+
+    /// The lines of a timeline that has at least `least` rows. A row may take several lines.
+    fn rows(
+        &self,
+        formatter: &Formatter<'_>,
+        failure: &Failure,
+        room: usize,
+        least: usize,
+    ) -> Vec<(RowKind, String)> {
+        let version = |count| lines(&timeline(formatter, failure, count), self.columns);
+        let mut versions = (least + 1..=room).rev().map(version);
+        versions.find(|lines| lines.len() <= room).unwrap_or_else(|| version(least))
     }
 
     /// The transactions that the finding names, and the sides of its partition.
@@ -314,29 +328,14 @@ impl<'a> Screen<'a> {
         let mut all = failure.race.as_ref().map_or_else(size, |it| self.race(it));
         let is_harmful = failure.harm() == Some(Harm::RepeatedEffect);
         if failure.is_race_in_data() && !is_harmful && !self.verdict.is_warning {
-            let advice = "add the table, column or request to `ignore` under [races]";
-            all.extend(self.labelled("harmless?", advice));
-        }
-        if let Some(run) = self.run {
-            // A race's report has no room for another line.
-            let about = match failure.race {
-                _ if self.verdict.is_real => "list all calls and logs".into(),
-                _ if self.verdict.is_unconfirmed => "confirm it, or test a fix".into(),
-                Some(_) => format!("test a fix; 'view {run}' shows both sides"),
-                None => "test a fix, or pause it with --at STEP".into(),
+            let advice = match self.run.filter(|_| !self.verdict.is_real) {
+                Some(run) => format!("accept it with 'replay {run} --accept REASON'"),
+                None => "add the table, column or request to `ignore` under [races]".into(),
             };
-            all.push(self.command(&format!("replay {run}"), &about));
-            let view = || self.command(&format!("view {run}"), "inspect the requests in a browser");
-            all.extend(failure.race.is_none().then(view));
+            all.extend(self.labelled("harmless?", &advice));
         }
-        all.push(match &failure.race {
-            Some(race) => self.command(
-                &format!("view {}", race.pattern.lesson),
-                "read the lesson on this pattern",
-            ),
-            None => self
-                .command(&format!("explain {}", failure.id()), "common causes and the usual fix"),
-        });
+        let steps = next::steps(self.verdict, failure, self.run);
+        all.extend(steps.iter().map(|step| self.command(step)));
         all
     }
 
@@ -385,8 +384,8 @@ impl<'a> Screen<'a> {
         labelled(label, LABEL, wrapped(text, self.columns - 2 - LABEL, 4))
     }
 
-    fn command(&self, command: &str, about: &str) -> String {
-        format!("  {} {about}", self.paint(COMMAND, &format!("splitbrain {command:<24}")))
+    fn command(&self, Step { command, purpose }: &Step) -> String {
+        format!("  {} {purpose}", self.paint(COMMAND, &format!("{command:<35}")))
     }
 
     fn paint(&self, colour: &str, text: &str) -> String {

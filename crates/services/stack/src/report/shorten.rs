@@ -1,4 +1,4 @@
-//! Fits a request or statement into one row, and keeps the parts that matter.
+//! Shortens a request or statement for a row, and keeps the parts that matter.
 
 mod orm;
 
@@ -6,10 +6,14 @@ use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use orm::Statement;
-use regex_lite::Regex;
+use regex_lite::{Captures, Regex};
 use splitbrain_term::text::{shown, width};
 
-/// `others` are the texts of the rows around it.
+/// More than a record keeps of a statement.
+const STATEMENT_MAX: usize = 4000;
+
+/// `others` are the texts of the rows around it. A statement keeps its whole condition, even if
+/// that exceeds the room.
 pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {
     if width(text) <= room {
         return shown(text, room);
@@ -22,9 +26,25 @@ pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {
         let others = Vec::from_iter(others.iter().filter(|it| **it != text).map(|it| unquoted(it)));
         let mut others = others.iter().filter_map(|other| Statement::parse(other));
         let twin = others.find(|other| statement.is_like(other));
-        return shown(&statement.fit(twin.as_ref(), room), room);
+        return shown(&statement.fit(twin.as_ref(), room), STATEMENT_MAX);
     }
-    abridged(text, room)
+    with_whole_condition(&plain, room).unwrap_or_else(|| abridged(text, room))
+}
+
+/// Shortens only what comes before a statement's condition.
+fn with_whole_condition(text: &str, room: usize) -> Option<String> {
+    let lower = text.to_ascii_lowercase();
+    let verb = ["select ", "update ", "delete ", "insert ", "with "]
+        .into_iter()
+        .find(|it| lower.starts_with(it))?;
+    let (head, condition) = text.split_at(orm::find(&lower, " where ")?);
+
+    let from = orm::find(&lower, " from ").filter(|at| verb == "select " && *at < head.len());
+    let without_columns = from.map(|at| format!("{}…{}", &text[..verb.len()], &text[at..]));
+    let fitting = [text.to_owned()].into_iter().chain(without_columns).find(|it| width(it) <= room);
+
+    let text = fitting.unwrap_or_else(|| shown(head, room) + condition);
+    Some(shown(&text, STATEMENT_MAX))
 }
 
 /// A fault's words, followed by the request that it hit. A lost request has no other row, so its
@@ -54,14 +74,33 @@ fn shorter(text: &str) -> Option<String> {
     (upper[..open].contains("INSERT INTO ") && open < values).then(|| format!("{head} {rest}"))
 }
 
-/// Removes the quotes and table prefixes that an ORM puts on every name.
+/// Removes the quotes that an ORM puts on every name, and the prefixes that name the main table.
 fn unquoted(text: &str) -> Cow<'_, str> {
     static NAME: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"('[^']*'?)|(?:["`]\w+["`]\.)*["`](\w+)["`]"#).expect("the pattern is valid")
+        Regex::new(r#"('[^']*'?)|(?:["`](\w+)["`]\.)*["`](\w+)["`]"#).expect("the pattern is valid")
     });
-    let is_sql =
-        ["SELECT ", "INSERT ", "UPDATE ", "DELETE FROM "].iter().any(|it| text.starts_with(it));
-    if is_sql { NAME.replace_all(text, "$1$2") } else { text.into() }
+    static TABLE: LazyLock<Regex> = LazyLock::new(|| {
+        let name = r#"["`](\w+)["`]"#;
+        let pattern = format!(r"(?:FROM|UPDATE|INTO) (?:{name}\.)?{name}(?: (?:AS )?{name})?");
+        Regex::new(&pattern).expect("the pattern is valid")
+    });
+    if !["SELECT ", "INSERT ", "UPDATE ", "DELETE FROM "].iter().any(|it| text.starts_with(it)) {
+        return text.into();
+    }
+
+    // In a subquery, a name without a prefix could belong to another table.
+    let has_subquery = text.matches("(SELECT ").count() > text.matches("FROM (SELECT ").count();
+    // Its schema, its name and its alias.
+    let table = TABLE.captures(text).filter(|_| !has_subquery);
+    let own = Vec::from_iter(table.iter().flat_map(|it| it.iter().flatten()).map(|it| it.as_str()));
+
+    NAME.replace_all(text, |found: &Captures<'_>| match (found.get(2), found.get(3)) {
+        (Some(prefix), Some(name)) if !own.contains(&prefix.as_str()) => {
+            format!("{}.{}", prefix.as_str(), name.as_str())
+        }
+        (_, Some(name)) => name.as_str().into(),
+        (_, None) => found[0].into(),
+    })
 }
 
 /// Keeps a statement's short condition, which usually says which row it is about.
@@ -132,8 +171,33 @@ mod tests {
         };
         let (own, twin) = (update(9, 1), update(8, 2));
         assert_eq!(shortened(&own, &[&twin], 45), "UPDATE shop_product SET stock=9… WHERE id=3");
-        assert_eq!(shortened(&own, &[&twin], 30), "UPDATE …product SET stock=9…");
+        assert_eq!(shortened(&own, &[&twin], 30), "UPDATE shop_product SET stock=9… WHERE id=3");
         let select = r#"SELECT … FROM "shop_line" INNER JOIN "shop_cart" ON ("a" = "b") WHERE ("shop_line"."cart_id" = 7 AND "shop_line"."open") ORDER BY 1 LIMIT 21 FOR UPDATE"#;
-        assert_eq!(shortened(select, &[], 46), "SELECT shop_line WHERE cart_id=7… FOR UPDATE");
+        let whole = "SELECT shop_line WHERE cart_id=7 AND open FOR UPDATE";
+        assert_eq!(shortened(select, &[], 46), whole);
+    }
+
+    #[test]
+    fn a_condition_keeps_its_meaning() {
+        let join = r#"SELECT "a"."id" FROM "line" "a" JOIN "cart" ON (true) WHERE "cart"."id" = "a"."id" OR "a"."note" = 'x = y'"#;
+        assert_eq!(shortened(join, &[], 30), "SELECT line WHERE cart.id=id OR note='x = y'");
+
+        let nested = r#"SELECT DISTINCT "d"."M_id" FROM (SELECT "M"."id" AS "M_id" FROM "member" "M" WHERE (("M"."nick" = 'ann'))) "d" LIMIT 1"#;
+        assert_eq!(shortened(nested, &[], 40), "SELECT member WHERE nick='ann'");
+
+        let exists =
+            r#"DELETE FROM "a" WHERE EXISTS (SELECT 1 FROM "b" WHERE "b"."id" = "a"."id")"#;
+        let whole = "DELETE a WHERE EXISTS (SELECT 1 FROM b WHERE b.id=a.id)";
+        assert_eq!(shortened(exists, &[], 30), whole);
+
+        let by_hand = "select available, reserved from stock where product = 'tea'";
+        assert_eq!(shortened(by_hand, &[], 45), "select … from stock where product = 'tea'");
+        assert_eq!(shortened(by_hand, &[], 38), by_hand);
+    }
+
+    #[test]
+    fn an_insert_keeps_the_values_that_the_service_has_chosen() {
+        let insert = r#"INSERT INTO "member"("createdAt", "updatedAt", "nick") VALUES (DEFAULT, DEFAULT, 'ann') RETURNING "id""#;
+        assert_eq!(shortened(insert, &[], 30), "INSERT member ('ann'…)");
     }
 }

@@ -1,7 +1,7 @@
 //! The result of a test, from which all reports are made.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -15,12 +15,14 @@ use splitbrain_stack_run::run::RunResult;
 use super::cluster::ClusterReport;
 use super::code::Code;
 use super::deploy::DeployTotals;
-use super::operations;
 use super::power_cuts::PowerCuts;
 use super::regressions::Regression;
 use super::reused::Reused;
 use super::rows::Formatter;
+use super::screen::{run_number, timeline_lines};
 use super::timeline::timeline;
+use super::{next, operations};
+use crate::evidence::acceptance::Acceptance;
 use crate::evidence::findings::{Findings, title};
 use crate::evidence::obligations::{Obligations, Subject};
 use crate::search::Coverage;
@@ -171,7 +173,7 @@ impl<'a> Verdict<'a> {
             verdict
         });
         self.others = kept_going.then(|| others.collect());
-        for Accepted { name, kind, at, reason } in &self.system.accepted {
+        for Accepted { name, kind, at, reason, .. } in &self.system.accepted {
             if findings.groups.iter().any(|it| it.accepted.is_some_and(|it| it.name == *name)) {
                 self.warnings.push(("accepted", format!("{name} ({}): {reason}", kind.id)));
                 let gap = |it| format!("further faults like those already accepted at {it}");
@@ -281,18 +283,29 @@ impl<'a> Verdict<'a> {
         Some(json)
     }
 
+    /// The commands that the text suggests. `run` is the directory of the saved run.
+    pub(crate) fn next_json(&self, run: Option<&Path>) -> Value {
+        let run = run.and_then(run_number);
+        let steps = self.failure().map(|(_, failure)| next::steps(self, failure, run));
+        json!(steps.unwrap_or_default())
+    }
+
     fn races_json(&self) -> Vec<Value> {
         let runs = self.findings.unaccepted().map(|it| &it.run).chain([&None]);
         let examples = [self].into_iter().chain(self.others.iter().flatten()).zip(runs);
         let all = examples.chain(self.races.iter().map(|it| (&it.0, &it.1)));
         let races = all.filter_map(|(verdict, run)| {
-            let failure = verdict.failure()?.1;
+            let (result, failure) = verdict.failure()?;
             let race = failure.race.as_ref()?;
             Some(json!({
                 "finding": failure.id(),
                 "at": race.at,
                 "message": failure.finding.sentence,
+                "data": Acceptance::new(self.system, result, failure).data,
                 "pattern": race.pattern.name,
+                "fix": race.pattern.fix,
+                "story": timeline_lines(verdict),
+                "next": verdict.next_json(run.as_deref()),
                 "differences": race.differences,
                 "source": verdict.source_json(),
                 "confirmed": !verdict.is_unconfirmed,
@@ -336,6 +349,7 @@ impl<'a> Verdict<'a> {
             "clusters": self.runs,
             "findings": Vec::from_iter(self.failures().map(|it| &it.finding)),
             "check": check,
+            "accept": failure.map(|(run, failure)| Acceptance::new(self.system, run, failure)),
             "source": self.source_json(),
             "seed": failure.map(|it| it.0.recipe.seed),
             "undecided": self.obligations.reasons(),

@@ -12,6 +12,7 @@ use splitbrain_stack_run::check::{CHECK, LOST};
 use splitbrain_stack_run::output::{write_err, write_out};
 use splitbrain_stack_run::run::{Halt, Mode, RunResult, SetupResult};
 use splitbrain_stack_run::runner::Runner;
+use splitbrain_term::text::span;
 
 use crate::commands::test::halted;
 use crate::commands::verdicts::{print, terminal_width};
@@ -67,8 +68,11 @@ impl Replay<'_> {
         let lab = Lab { system, is_real: false, execute };
         let exact = repeat_saved(lab, &self.saved.recipe)?;
         is_shown &= exact.failure.is_some();
-        if is_watched && exact.failure.is_none() && self.saved.tests_fix() {
-            _ = write_err("The saved run has no findings. Trying similar runs.\n");
+        if exact.failure.is_none() && self.saved.tests_fix() {
+            let time = span(self.begin.elapsed());
+            _ = write_err(&format!(
+                "The saved run has no findings ({time}). Trying similar runs.\n"
+            ));
         }
         let identity = identity::compare(system, &self.saved.recipe, &exact);
         let mut verdict = test_fix(system, lab, setup, self.saved, exact)?;

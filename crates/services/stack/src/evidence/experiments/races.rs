@@ -19,6 +19,7 @@ use splitbrain_stack_run::run::{Experiment, Halt, RunResult};
 use splitbrain_term::text::{listed, plural};
 
 use super::Lab;
+use crate::evidence::findings::accepted_race;
 
 /// A copy of the fault-free run for each race that happened in it.
 pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>, Halt> {
@@ -57,7 +58,10 @@ pub(crate) fn observed(lab: Lab<'_>, first: &RunResult) -> Result<Vec<RunResult>
         RunResult { recipe, failure: Some(failure), ..first.clone() }
     };
     Ok(failures
-        .filter(|it| seen.insert(it.race_at().map(String::from)))
+        .filter(|it| {
+            let is_accepted = accepted_race(lab.system, it).is_some();
+            seen.insert((it.race_at().map(String::from), is_accepted))
+        })
         .map(with_failure)
         .collect())
 }
@@ -307,6 +311,8 @@ mod tests {
                 id,
                 difference: None,
                 subjects: BTreeSet::new(),
+                data: BTreeSet::new(),
+                accepted_data: None,
                 harm: Harm::Error,
                 stands_alone: false,
                 is_rewound: false,

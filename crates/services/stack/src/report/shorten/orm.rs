@@ -3,7 +3,7 @@
 //! If the timeline has a similar statement, the values in which the two differ are kept as well,
 //! because those show who overwrote what.
 
-use splitbrain_term::text::{shown, width};
+use splitbrain_term::text::width;
 
 /// The clauses that end a list of values or a condition.
 const ENDINGS: [&str; 7] =
@@ -15,12 +15,16 @@ pub(super) struct Statement<'a> {
     table: &'a str,
     /// The assignments of an `UPDATE`, or the values of an `INSERT`.
     values: Vec<&'a str>,
-    terms: Vec<&'a str>,
+    condition: Option<&'a str>,
     lock: &'a str,
 }
 
 impl<'a> Statement<'a> {
     pub(super) fn parse(text: &'a str) -> Option<Self> {
+        if [" HAVING ", " UNION "].iter().any(|word| find(text, word).is_some()) {
+            return None;
+        }
+
         let (verb, rest) = text.split_once(' ')?;
         let rest = match verb {
             "SELECT" | "DELETE" => after(text, " FROM ")?,
@@ -28,7 +32,14 @@ impl<'a> Statement<'a> {
             "UPDATE" => rest,
             _ => return None,
         };
-        let table = rest.split(' ').next().filter(|name| !name.starts_with('('))?;
+        if let Some(subquery) = rest.strip_prefix('(') {
+            let has_condition =
+                [" WHERE ", " JOIN ", " FOR "].iter().any(|word| find(rest, word).is_some());
+            let subquery = &subquery[..find(subquery, ")").unwrap_or(subquery.len())];
+            return Self::parse(subquery).filter(|_| verb == "SELECT" && !has_condition);
+        }
+
+        let table = rest.split([' ', '(']).next()?;
         let values = match verb {
             "UPDATE" => after(rest, " SET ").map(clause),
             "INSERT" => after(rest, " VALUES ").map(|list| unwrapped(clause(list))),
@@ -39,7 +50,7 @@ impl<'a> Statement<'a> {
             verb,
             table,
             values: values.map(|list| split(list, ", ")).unwrap_or_default(),
-            terms: condition.map(|text| split(text, " AND ")).unwrap_or_default(),
+            condition,
             lock: find(rest, " FOR ").map_or("", |start| &rest[start..]),
         })
     }
@@ -48,52 +59,43 @@ impl<'a> Statement<'a> {
         (self.verb, self.table, self.values.len()) == (other.verb, other.table, other.values.len())
     }
 
-    /// The longest version that fits. `twin` is a statement that is like this one.
+    /// The longest version that fits, or else the shortest. `twin` is a statement like this one.
     pub(super) fn fit(&self, twin: Option<&Self>, room: usize) -> String {
-        let differing = self.values.iter().enumerate().filter(|(position, value)| {
-            twin.is_some_and(|twin| twin.values[*position] != **value) && !is_noise(value)
-        });
-        let differing = Vec::from_iter(differing.map(|(_, value)| *value));
-        let mut terms = self.terms.clone();
-        terms.sort_by_key(|term| twin.is_some_and(|twin| twin.terms.contains(term)));
-        // Django and Rails put the name of an app before that of its table.
-        let without_app = self.table.split_once('_').map(|(_, name)| format!("…{name}"));
-        let short_table = without_app.as_deref().unwrap_or(self.table);
-        let first_term = &terms[..terms.len().min(1)];
-        let versions = [
-            self.text(self.table, &self.values, &terms),
-            self.text(self.table, &differing, &terms),
-            self.text(self.table, &differing, first_term),
-            self.text(short_table, &differing, &terms),
-            self.text(short_table, &differing, first_term),
-        ];
-        let fitting = versions.into_iter().find(|version| width(version) <= room);
-        fitting.unwrap_or_else(|| self.squeezed(short_table, &differing, first_term, room))
+        let is_telling = |value: &&str| !is_noise(value) && !value.ends_with("DEFAULT");
+        let telling = Vec::from_iter(self.values.iter().copied().filter(is_telling));
+
+        let usual = twin.map_or(&self.values, |twin| &twin.values);
+        let differing = self.values.iter().zip(usual).filter(|(own, usual)| own != usual);
+        let differing = Vec::from_iter(differing.map(|(own, _)| *own).filter(is_telling));
+
+        let mut versions = [&self.values, &telling].into_iter().map(|values| self.text(values));
+        versions.find(|text| width(text) <= room).unwrap_or_else(|| self.text(&differing))
     }
 
-    fn text(&self, table: &str, values: &[&str], terms: &[&str]) -> String {
-        let mut text = format!("{} {table}", self.verb);
-        let more = |kept: &[&str], all: &[&str]| if kept.len() < all.len() { "…" } else { "" };
+    fn text(&self, values: &[&str]) -> String {
+        let mut text = format!("{} {}", self.verb, self.table);
+        let more = if values.len() < self.values.len() { "…" } else { "" };
         let list = values.join(", ");
         if !values.is_empty() && self.verb == "INSERT" {
-            text += &format!(" ({list}{})", more(values, &self.values));
+            text += &format!(" ({list}{more})");
         } else if !values.is_empty() {
-            text += &format!(" SET {list}{}", more(values, &self.values));
+            text += &format!(" SET {list}{more}");
         }
-        if !terms.is_empty() {
-            text += &format!(" WHERE {}{}", terms.join(" AND "), more(terms, &self.terms));
+        if let Some(condition) = self.condition {
+            text += &format!(" WHERE {condition}");
         }
-        text.replace(" = ", "=") + self.lock
+        compact(&text) + self.lock
     }
+}
 
-    /// Gives up the table's name and the condition before the values that differ.
-    fn squeezed(&self, table: &str, values: &[&str], terms: &[&str], room: usize) -> String {
-        const TABLE_MIN: usize = 8;
-        let terms = if values.is_empty() { terms } else { &[] };
-        let rest = width(&self.text("", values, terms));
-        let table = shown(table, room.saturating_sub(rest).max(TABLE_MIN));
-        shown(&self.text(&table, values, terms), room)
-    }
+/// Removes the spaces around each `=` that is not in a string.
+fn compact(text: &str) -> String {
+    let pieces = text.split('\'').enumerate();
+    let pieces = pieces.map(|(position, piece)| match position % 2 {
+        0 => piece.replace(" = ", "="),
+        _ => piece.to_owned(),
+    });
+    Vec::from_iter(pieces).join("'")
 }
 
 /// Whether a value is a time or a token, which differs between any two statements.
@@ -103,7 +105,7 @@ fn is_noise(value: &str) -> bool {
 }
 
 /// The position of a keyword outside all strings and parentheses.
-fn find(text: &str, keyword: &str) -> Option<usize> {
+pub(super) fn find(text: &str, keyword: &str) -> Option<usize> {
     let (mut depth, mut is_quoted) = (0, false);
     for (position, character) in text.char_indices() {
         if depth == 0 && !is_quoted && text[position..].starts_with(keyword) {
@@ -132,7 +134,7 @@ fn unwrapped(clause: &str) -> &str {
     let Some(inner) = clause.strip_prefix('(') else { return clause };
     match find(inner, ")") {
         Some(end) if end + 1 < inner.len() => clause,
-        end => &inner[..end.unwrap_or(inner.len())],
+        end => unwrapped(&inner[..end.unwrap_or(inner.len())]),
     }
 }
 

@@ -2,7 +2,7 @@
 
 "use strict";
 
-const { existsSync, readFileSync } = require("node:fs");
+const { existsSync, readFileSync, readdirSync } = require("node:fs");
 const { SourceMap, findSourceMap } = require("node:module");
 const { dirname, join, resolve } = require("node:path");
 const { fileURLToPath } = require("node:url");
@@ -107,7 +107,12 @@ function mapped(map, directory, code, root) {
   const paths = new Map();
   /** @param {string} source */
   const fileOf = (source) => {
-    const path = paths.get(source) ?? sourcePath(root, source, directory);
+    const known = paths.get(source);
+    if (known) return known;
+
+    const claimed = sourcePath(root, source, directory);
+    const copy = sourcesContent?.[sources.indexOf(source)];
+    const path = copy ? locate(claimed, root ? source : claimed, directory, copy) : claimed;
     paths.set(source, path);
     return path;
   };
@@ -172,6 +177,27 @@ function sourcePath(root, source, directory) {
   for (let parent = directory; ; parent = dirname(parent)) {
     if (existsSync(join(parent, relative))) return join(parent, relative);
     if (parent === dirname(parent)) return inProject ? resolve(relative) : direct;
+  }
+}
+
+/**
+ * A `sourceRoot` replaces the directory that all sources share, such as `src`. It is then a sibling
+ * of one of the directories above the map, and the map's copy of the source tells which.
+ * @param {string} claimed Where the map says the source is.
+ * @param {string} source Its path below the shared directory.
+ * @param {string} directory
+ * @param {string} copy
+ */
+function locate(claimed, source, directory, copy) {
+  const text = split(copy).join("\n");
+  /** @param {string} file */
+  const isOriginal = (file) => existsSync(file) && linesOf(file).join("\n") === text;
+  if (ownerOf(claimed) !== PROJECT || isOriginal(claimed)) return claimed;
+
+  for (let parent = directory; ; parent = dirname(parent)) {
+    const names = attempt(() => readdirSync(parent)) ?? [];
+    const found = names.map((name) => join(parent, name, source)).find(isOriginal);
+    if (found || parent === dirname(parent)) return found ?? claimed;
   }
 }
 

@@ -9,7 +9,7 @@ use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Selection, S
 
 use super::confirmation::try_alone;
 use super::driver::Driver;
-use super::pairs::{Found, PairTest, Round};
+use super::pairs::{Found, PairTest, Round, accepted_data};
 use super::{days, survey};
 use crate::check::CHECK;
 use crate::check::race::{Harm, RACE_BURST, RACE_ERROR};
@@ -248,7 +248,9 @@ impl Explorer {
                 continue;
             }
             let suspects = &mut driver.totals.suspects;
-            suspects.retain(|old| old.suspect.pair != *pair || old.stands_alone);
+            if sighting.accepted_data.is_none() {
+                suspects.retain(|old| old.suspect.pair != *pair || old.stands_alone);
+            }
             suspects.push(sighting.clone());
             self.known.push(sighting.clone());
             let run = unconfirmed_run(driver, &sighting.suspect, found);
@@ -283,6 +285,8 @@ fn report_check(driver: &mut Driver<'_, '_>, pair: &Pair, schedule: usize) {
         id: CHECK,
         difference: None,
         subjects: BTreeSet::new(),
+        data: BTreeSet::new(),
+        accepted_data: None,
         harm: Harm::FailedCheck,
         stands_alone: false,
         is_rewound: false,
@@ -330,6 +334,8 @@ fn sighting(
         id: difference.id,
         difference: (!has_broken_check).then(|| difference.fingerprint(trial)),
         subjects,
+        data: explain::damaged_data(record, trial, difference),
+        accepted_data: accepted_data(driver, pair, trial, difference).filter(|_| !has_broken_check),
         harm: explain::harm(record, trial, difference),
         stands_alone: explain::stands_alone(record, trial, difference),
         is_rewound: trial.is_rewound && !is_error,

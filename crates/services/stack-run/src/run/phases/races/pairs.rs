@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::ids::CheckId;
+use splitbrain_stack_model::recipe::fault::FindingKind;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Start, Suspect};
 
 use super::driver::Driver;
@@ -14,7 +15,7 @@ use crate::check::Failure;
 use crate::check::race::RACE_ERROR;
 use crate::races::compare::{Difference, References};
 use crate::races::cuts::{cuts, is_survived};
-use crate::races::explain::stands_alone;
+use crate::races::explain::{damaged_data, stands_alone};
 use crate::races::facts::{Fact, FactKind, shape};
 use crate::races::gaps::Gap;
 use crate::races::plan::used_tables;
@@ -37,6 +38,8 @@ pub(super) struct PairTest {
     checks: Vec<CheckId>,
     /// Once the data has differed, only an error is news.
     has_differed: bool,
+    /// The `data` of the entries in `[accepted]` whose races it has already shown.
+    accepted: Vec<Vec<String>>,
     /// Whether the serial orders have stopped giving their original responses.
     pub(super) is_spoiled: bool,
     rewinds: bool,
@@ -68,6 +71,22 @@ pub(super) struct Round {
     pub(super) has_broken_check: bool,
 }
 
+/// If the file accepts a difference only as long as it damages certain data, that data. Further
+/// trials then look for other damage.
+pub(super) fn accepted_data(
+    driver: &Driver<'_, '_>,
+    pair: &Pair,
+    trial: &Trial,
+    difference: &Difference,
+) -> Option<Vec<String>> {
+    let kind = FindingKind { id: difference.id.into(), check: None };
+    let data = damaged_data(&driver.run.world.record, trial, difference);
+    let [request, _] = driver.names(pair);
+
+    let entry = driver.run.system.acceptance(&kind, Some(&request), Some(&data))?;
+    (!entry.data.is_empty()).then(|| entry.data.clone())
+}
+
 impl PairTest {
     pub(super) fn new(driver: &Driver<'_, '_>, pair: &Pair) -> Self {
         Self {
@@ -81,6 +100,7 @@ impl PairTest {
             schedules: VecDeque::new(),
             checks: Vec::new(),
             has_differed: false,
+            accepted: Vec::new(),
             is_spoiled: false,
             rewinds: rewind::is_possible(driver, pair),
             is_remembered: false,
@@ -274,7 +294,9 @@ impl PairTest {
             self.skip_needless_crash(&trial);
             if let Some(found) = self.confirm(driver, position, &schedule, &trial)? {
                 let record = &driver.run.world.record;
-                round.found.retain(|old| stands_alone(record, &old.trial, &old.difference));
+                if accepted_data(driver, &self.pair, &trial, &found.difference).is_none() {
+                    round.found.retain(|old| stands_alone(record, &old.trial, &old.difference));
+                }
                 round.found.push(found);
             }
             if self.is_remembered {
@@ -425,6 +447,14 @@ impl PairTest {
             self.note_oddities(driver, trial);
             return Ok(None);
         };
+        // A replay only shows an accepted race on the schedule that it is about.
+        let suspect = driver.run.recipe.races.suspect();
+        let is_detour = suspect.is_some_and(|suspect| suspect.schedule != position);
+        let accepted = accepted_data(driver, &self.pair, trial, &original);
+        if accepted.is_some_and(|data| is_detour || self.accepted.contains(&data)) {
+            return Ok(None);
+        }
+
         let is_confirmation = driver.run.recipe.races != RaceRun::AllPairs;
         let digest =
             is_confirmation.then(|| driver.run.world.record.digest_so_far(driver.run.system));
@@ -444,10 +474,14 @@ impl PairTest {
         if !suspicion.lasts(driver)? {
             return Ok(None);
         }
-        if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
-            self.schedules.clear();
+        if let Some(data) = accepted_data(driver, &self.pair, trial, &first) {
+            self.accepted.push(data);
+        } else {
+            if first.id == RACE_ERROR || is_worst_retry(trial, &first) {
+                self.schedules.clear();
+            }
+            self.has_differed = true;
         }
-        self.has_differed = true;
 
         // A confirmation that skips the further references must give the same report.
         let is_unchanged = original.fingerprint(trial) == first.fingerprint(trial);

@@ -107,7 +107,7 @@ impl TrialRun<'_, '_, '_> {
             Absence::Moment => activity.settle(run, run.system.settle)?,
             Absence::Minute => activity.settle(run, LONG_WAIT)?,
             Absence::LongestLease => {
-                self.trial.is_cut_short |= !doze(run, LONGEST_LEASE, CALLS_MAX)?
+                self.trial.is_cut_short |= !doze(run, LONGEST_LEASE, CALLS_MAX)?;
             }
         }
         self.observe(true)?;
