@@ -19,7 +19,7 @@ const BYPASSES: [&str; 10] = [
 ];
 
 /// The files that may bypass it, by the start of their paths.
-const EXCEPTIONS: [&str; 9] = [
+const EXCEPTIONS: [&str; 10] = [
     "crates/services/stack-run/src/output.rs",
     // The programs' own disks and terminals, and the private caches.
     "crates/services/stack-run/src/backend/",
@@ -34,6 +34,7 @@ const EXCEPTIONS: [&str; 9] = [
     "crates/services/stack/src/testing.rs",
     // The user's own files, which must keep the secrets that the user put there.
     "crates/services/stack-init/src/files.rs",
+    "crates/services/stack/src/commands/replay/accept.rs:fs::write",
 ];
 
 pub(super) fn one_exit(tree: &Tree) -> Result<Vec<Complaint>> {

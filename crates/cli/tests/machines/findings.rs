@@ -38,17 +38,18 @@ fn shop() -> PathBuf {
 /// The JSON and the text of a failing test.
 fn failure(here: &Path) -> (Value, String) {
     let mut sim = Command::new(SPLITBRAIN);
-    let output = sim.args(TRIALS.split(' ')).arg("--json").current_dir(here).output().unwrap();
+    let output =
+        sim.args(TRIALS.split(' ')).arg("--json").current_dir(here).output().expect("it starts");
 
-    let text = String::from_utf8(output.stderr).unwrap();
+    let text = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{text}");
-    (serde_json::from_slice(&output.stdout).unwrap(), text)
+    (serde_json::from_slice(&output.stdout).expect("it prints JSON"), text)
 }
 
 /// Accepts the finding through the run that its JSON names.
 fn accept(here: &Path, verdict: &Value, expected: &str) {
-    let replay = verdict["next"][0]["command"].as_str().unwrap();
-    let replay = replay.strip_prefix("splitbrain ").unwrap();
+    let replay = verdict["next"][0]["command"].as_str().expect("it has a command");
+    let replay = replay.strip_prefix("splitbrain ").expect("it is a whole command");
     check(here, &format!("{replay} --accept known"), 0, &[expected]);
 }
 

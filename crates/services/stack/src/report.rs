@@ -16,6 +16,7 @@ mod contrast;
 mod costs;
 mod deploy;
 mod files;
+mod json;
 mod junit;
 mod layout;
 mod next;
