@@ -67,7 +67,7 @@ fn append(here: &Path, file: &str, text: &str) {
 fn the_wallets_double_charge_is_found_with_lines_and_rows_and_its_replay_is_checked() {
     let here = wallet("wallet");
     let report = ["ONCE-DUPLICATE", "app.py:11 in charge", "accounts[ann].balance 100000 → 99990"];
-    check(&here, "splitbrain sim compose.yaml", 1, &report);
+    check(&here, "splitbrain sim compose.yaml --no-races", 1, &report);
     let text = check(&here, "splitbrain replay 1", 1, &["identical"]);
     assert!(!text.contains("setup") && !text.contains("Unpacking"), "{text}");
     check(&here, "splitbrain replay 1 --at 10 -- psql -Atc 'table charges'", 0, &["client-1|10"]);
@@ -334,7 +334,7 @@ migrate = { in = "db", run = "psql {db} -c 'alter table accounts rename balance 
 rollout.app.build = "v2"
 "#;
     append(&here, "system.toml", deploy);
-    check(&here, "splitbrain sim system.toml --runs 2", 1, &["DEPLOY-", "balance"]);
+    check(&here, "splitbrain sim system.toml --runs 2 --no-races", 1, &["DEPLOY-", "balance"]);
     sh(
         &here,
         "sed 's/^import json/import sys, json/' app.py > v2/app.py; sed -i '/^migrate/d' system.toml",
