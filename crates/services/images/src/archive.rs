@@ -46,11 +46,14 @@ impl Archive {
         Ok(Self { members, id, config_json, description, layers })
     }
 
-    /// The tar stream of each layer, and the digest that it must have.
-    pub(crate) fn layers(&self) -> impl Iterator<Item = Result<(Box<dyn Read + '_>, &str)>> {
-        self.layers.iter().zip(self.description.layer_digests()).map(|(name, digest)| {
-            Ok((decompressed(BufReader::new(self.members.open(name)?))?, digest.as_str()))
-        })
+    pub(crate) fn with_id(self, id: &str) -> Self {
+        Self { id: id.into(), ..self }
+    }
+
+    /// The tar stream of a layer, and the digest that it must have.
+    pub(crate) fn layer(&self, position: usize) -> Result<(Box<dyn Read + '_>, &str)> {
+        let member = BufReader::new(self.members.open(&self.layers[position])?);
+        Ok((decompressed(member)?, &self.description.layer_digests()[position]))
     }
 }
 

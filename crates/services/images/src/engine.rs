@@ -1,12 +1,13 @@
 //! Calls Docker or Podman, which accept the same commands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{IsTerminal, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail};
+use splitbrain_term::CLEAR_LINE;
 
 use crate::compose::{Build, FileDefinition, UNEXPECTED};
 use crate::host::{Host, Request};
@@ -59,6 +60,13 @@ impl Engine {
                 false => pull(name).and_then(|_| inspect()),
             }
         })
+    }
+
+    /// A sorted line for each image that has a name, with that name and its ID.
+    pub(crate) fn images(self) -> Result<String> {
+        let list = self.run(&["images", "--format", "{{.Repository}}:{{.Tag}} {{.ID}}"])?;
+        let named = list.lines().filter(|line| !line.starts_with("<none>"));
+        Ok(Vec::from_iter(BTreeSet::from_iter(named)).join("\n"))
     }
 
     /// Returns the engine's ID for the image.
@@ -239,6 +247,7 @@ fn outputs(name: &str, command: &mut Command) -> Result<[String; 2]> {
 
 pub(crate) fn announce(step: &str) {
     // While splitbrain's container has the terminal, a line feed alone keeps the column.
-    let end = if std::io::stderr().is_terminal() { "\r\n" } else { "\n" };
-    _ = write!(std::io::stderr(), "{}...{end}", step.escape_debug());
+    let (start, end) =
+        if std::io::stderr().is_terminal() { (CLEAR_LINE, "\r\n") } else { ("", "\n") };
+    _ = write!(std::io::stderr(), "{start}{}...{end}", step.escape_debug());
 }

@@ -14,20 +14,20 @@ use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 
 use crate::archive::Archive;
+use crate::bases::{self, ROOT, SIZE};
 use crate::compose::{Build, FileDefinition, Project};
+use crate::context;
 use crate::engine::{Engine, announce, resolve_compose};
 use crate::host::{Host, Request};
 use crate::image::{Description, Image};
-use crate::unpack::{BYTES_MAX, Unpacker};
+use crate::partial;
+use crate::unpack::BYTES_MAX;
 
 /// The prefix of the directories in the cache that commands work in.
 const SCRATCH: &str = "scratch-";
 /// Above this size, the least recently used images are removed.
 const CACHE_BYTES_MAX: u64 = 10 << 30;
-// The contents of a cache entry. Using an entry updates the time of its size.
-const ROOT: &str = "root";
 const CONFIG: &str = "config.json";
-const SIZE: &str = "size";
 
 #[derive(Clone, PartialEq, Eq)]
 pub enum Source {
@@ -111,8 +111,12 @@ impl Store {
         let cache = cache_directory()?;
         let scratch = Scratch::new(&cache)?;
         let id = match source {
-            Source::Archive(file) => add(&self.project.join(file), source, scratch.path())?,
-            _ => self.fetch(source, scratch.path())?,
+            Source::Archive(file) => {
+                let archive = Archive::open(&self.project.join(file), scratch.path(), BYTES_MAX)?;
+                add(&archive, source, scratch.path())?
+            }
+            Source::Name(_) => self.fetch(source, scratch.path())?,
+            Source::Build { build, tag } => self.build(source, build, tag, scratch.path())?,
         };
 
         let entry = cache.join(&id);
@@ -149,6 +153,23 @@ impl Store {
         Ok(self.supplier.get_or_init(|| supplier))
     }
 
+    /// Like `fetch`, unless nothing has changed since an earlier build.
+    fn build(&self, source: &Source, build: &Build, tag: &str, scratch: &Path) -> Result<String> {
+        let Supplier::Engine(engine) = self.supplier()? else { return self.fetch(source, scratch) };
+        let Some(fingerprint) = context::fingerprint(build, tag, &engine.images()?) else {
+            return self.fetch(source, scratch);
+        };
+
+        let alias = cache_directory()?.join(format!("build-{fingerprint}"));
+        if let Some(id) = follow(&alias) {
+            return Ok(id);
+        }
+
+        let id = self.fetch(source, scratch)?;
+        _ = symlink(&id, alias);
+        Ok(id)
+    }
+
     /// Pulls or builds an image, and returns its ID in the cache.
     fn fetch(&self, source: &Source, scratch: &Path) -> Result<String> {
         let supplier = self.supplier()?;
@@ -158,17 +179,29 @@ impl Store {
 
         // With containerd's image store, Docker identifies an image by its index instead.
         let alias = cache_directory()?.join(format!("alias-{engine_id}"));
-        if let Some(id) = fs::read_link(&alias).ok().filter(|_| alias.exists()) {
-            return Ok(id.display().to_string());
+        if let Some(id) = follow(&alias) {
+            return Ok(id);
         }
 
         let archive = scratch.join("image.tar");
+        if let Supplier::Engine(engine) = supplier
+            && engine.name() == "podman"
+            && let Ok(_base) = partial::save(*engine, engine_id, &cache_directory()?, &archive)
+        {
+            // Podman's ID is that of the original config.
+            let archive = Archive::open(&archive, scratch, BYTES_MAX)?.with_id(engine_id);
+            let id = add(&archive, source, scratch)?;
+            _ = symlink(&id, alias);
+            return Ok(id);
+        }
+
+        _ = fs::remove_file(&archive);
         match supplier {
             Supplier::Engine(engine) => engine.save(engine_id, &archive)?,
             Supplier::Host(host) => host.save(engine_id, &mut File::create(&archive)?)?,
         }
 
-        let id = add(&archive, source, scratch)?;
+        let id = add(&Archive::open(&archive, scratch, BYTES_MAX)?, source, scratch)?;
         _ = symlink(&id, alias);
         Ok(id)
     }
@@ -217,26 +250,31 @@ impl Scratch {
 }
 
 /// Unpacks an archive unless the cache has it, and returns its ID.
-fn add(file: &Path, source: &Source, scratch: &Path) -> Result<String> {
-    let archive = Archive::open(file, scratch, BYTES_MAX)?;
+fn add(archive: &Archive, source: &Source, scratch: &Path) -> Result<String> {
     let cache = cache_directory()?;
     if cache.join(&archive.id).exists() {
-        return Ok(archive.id);
+        return Ok(archive.id.clone());
     }
 
     announce(&format!("Unpacking {}", source.name()));
     let entry = scratch.join("entry");
     let root = entry.join(ROOT);
     fs::create_dir_all(&root)?;
-    let mut unpacker = Unpacker::new(&root, BYTES_MAX);
-    unpacker.unpack(&archive)?;
+    let is_built = matches!(source, Source::Build { .. });
+    let bytes = bases::unpack(archive, &root, (&cache, scratch), is_built)?;
     fs::write(entry.join(CONFIG), &archive.config_json)?;
-    fs::write(entry.join(SIZE), unpacker.bytes.to_string())?;
+    fs::write(entry.join(SIZE), bytes.to_string())?;
 
     evict(&cache, scratch);
     // This fails if another command has just unpacked the same image.
     _ = fs::rename(entry, cache.join(&archive.id));
-    Ok(archive.id)
+    Ok(archive.id.clone())
+}
+
+/// The ID that a link in the cache leads to, unless that image has been evicted.
+fn follow(alias: &Path) -> Option<String> {
+    let id = fs::read_link(alias).ok().filter(|_| alias.exists())?;
+    Some(id.display().to_string())
 }
 
 fn cache_directory() -> Result<PathBuf> {

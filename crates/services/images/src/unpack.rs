@@ -15,6 +15,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, ensure};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256, Sha512};
 use tar::EntryType;
 
@@ -39,11 +40,17 @@ const AUFS_LINKS: &str = ".wh..wh.plnk";
 pub(crate) struct Unpacker<'a> {
     root: &'a Path,
     bytes_max: u64,
-    pub(crate) bytes: u64,
-    files: u64,
+    pub(crate) progress: Progress,
     /// What the current layer has written, which its own whiteouts must not remove.
     written: BTreeSet<PathBuf>,
-    /// The devices and FIFOs, which a hard link may refer to.
+}
+
+/// What the next layer needs to know about the earlier ones.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    pub(crate) bytes: u64,
+    pub(crate) files: u64,
+    /// The devices and FIFOs, which a hard link may refer to, relative to the root.
     left_out: BTreeSet<PathBuf>,
 }
 
@@ -63,24 +70,25 @@ enum Hasher {
 
 /// Unpacks an archive into the existing directory `root`, for fuzzing and tests.
 pub fn unpack_archive(file: &Path, root: &Path, bytes_max: u64) -> Result<()> {
-    Unpacker::new(root, bytes_max).unpack(&Archive::open(file, root, bytes_max)?)
+    let archive = Archive::open(file, root, bytes_max)?;
+    let mut unpacker = Unpacker::new(root, bytes_max);
+
+    let mut positions = 0..archive.description.layer_digests().len();
+    positions.try_for_each(|position| unpacker.unpack_layer(&archive, position))
 }
 
 impl<'a> Unpacker<'a> {
     pub(crate) fn new(root: &'a Path, bytes_max: u64) -> Self {
-        let (written, left_out) = (BTreeSet::new(), BTreeSet::new());
-        Self { root, bytes_max, bytes: 0, files: 0, written, left_out }
+        Self { root, bytes_max, progress: Progress::default(), written: BTreeSet::new() }
     }
 
-    pub(crate) fn unpack(&mut self, archive: &Archive) -> Result<()> {
+    pub(crate) fn unpack_layer(&mut self, archive: &Archive, position: usize) -> Result<()> {
         fs::set_permissions(self.root, Permissions::from_mode(0o755))?;
-        for layer in archive.layers() {
-            let (reader, expected) = layer?;
-            let hasher = self.apply_layer(reader, Hasher::like(expected))?;
-            ensure!(hasher.matches(expected), "one of its layers is damaged");
-            remove(&self.root.join(AUFS_LINKS))?;
-        }
-        Ok(())
+
+        let (reader, expected) = archive.layer(position)?;
+        let hasher = self.apply_layer(reader, Hasher::like(expected))?;
+        ensure!(hasher.matches(expected), "one of its layers is damaged");
+        Ok(remove(&self.root.join(AUFS_LINKS))?)
     }
 
     /// Returns the hasher, which has seen the whole layer.
@@ -93,8 +101,11 @@ impl<'a> Unpacker<'a> {
 
         for entry in layer.entries()? {
             let mut entry = entry.context("one of its layers is damaged")?;
-            self.files += 1;
-            ensure!(self.files <= FILES_MAX, "it has more than the limit of 2 million files");
+            self.progress.files += 1;
+            ensure!(
+                self.progress.files <= FILES_MAX,
+                "it has more than the limit of 2 million files"
+            );
             self.count_bytes(entry.size())?;
             allowance.set(entry.size() + HEADER_BYTES_MAX);
 
@@ -116,14 +127,14 @@ impl<'a> Unpacker<'a> {
         // The digest includes any padding after the last entry.
         let mut meter = layer.into_inner();
         allowance.set(u64::MAX);
-        let rest = self.bytes_max - self.bytes + 1;
+        let rest = self.bytes_max - self.progress.bytes + 1;
         self.count_bytes(io::copy(&mut (&mut meter).take(rest), &mut io::sink())?)?;
         Ok(meter.hasher)
     }
 
     fn count_bytes(&mut self, count: u64) -> Result<()> {
-        self.bytes = self.bytes.saturating_add(count);
-        ensure!(self.bytes <= self.bytes_max, too_large(self.bytes_max));
+        self.progress.bytes = self.progress.bytes.saturating_add(count);
+        ensure!(self.progress.bytes <= self.bytes_max, too_large(self.bytes_max));
         Ok(())
     }
 
@@ -205,7 +216,9 @@ impl<'a> Unpacker<'a> {
         if target == path {
             return Ok(());
         }
-        if self.left_out.contains(&target) && target.symlink_metadata().is_err() {
+        if self.progress.left_out.contains(target.strip_prefix(self.root)?)
+            && target.symlink_metadata().is_err()
+        {
             return Ok(self.leave_out(path)?);
         }
 
@@ -214,7 +227,7 @@ impl<'a> Unpacker<'a> {
     }
 
     fn leave_out(&mut self, path: &Path) -> io::Result<()> {
-        self.left_out.insert(path.into());
+        self.progress.left_out.extend(path.strip_prefix(self.root).map(PathBuf::from));
         remove(path)
     }
 

@@ -175,6 +175,12 @@ impl Metadata {
             self.times.get(&file).copied().unwrap_or_default();
         let times = [accessed, modified, changed];
         [stat.st_atime, stat.st_mtime, stat.st_ctime] = times.map(|time| time.unwrap_or(initial));
+
+        // How many links such a file has depends on what else the host's caches hold.
+        if is_from_host && kind.is_file() && !self.times.contains_key(&file) {
+            stat.st_nlink = stat.st_nlink.min(1);
+        }
+
         stat.st_ino = self.stable_inode(file);
         if !self.is_proc(device) {
             self.hide_file_system(stat, kind);
