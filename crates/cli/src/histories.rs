@@ -77,16 +77,18 @@ pub(crate) fn convert(options: &Convert) -> Result<u8> {
     let out = options.out.as_deref();
     if let Some(out) = out {
         let run = runs::find(runs::RUNS.as_ref(), &options.file.to_string_lossy());
-        // A bug report is read from beside the file that names its run.
-        let report = options.file.with_file_name("bug-report.md");
-        let report = matches!(options.to, To::BugReport).then_some(&*report);
-        let inputs = [Some(&*options.file), run.as_deref().ok(), report];
+        // An attachment is read from beside the file that names its run.
+        let attachment = match options.to {
+            To::Attachment(it) => Some(options.file.with_file_name(it.file_name())),
+            _ => None,
+        };
+        let inputs = [Some(&*options.file), run.as_deref().ok(), attachment.as_deref()];
         outputs::check(out, &Vec::from_iter(inputs.into_iter().flatten()), None)?;
         ensure_not_project_file(out)?;
     }
 
     match options.to {
-        To::BugReport => run_formats::export_bug_report(&options.file, out),
+        To::Attachment(attachment) => run_formats::export(&options.file, attachment, out),
         To::Run(to) => run_formats::convert(&options.file, to, out),
         To::History("jsonl") if run_formats::is_trace(&options.file) => {
             run_formats::convert(&options.file, RunFormat::Events, out)

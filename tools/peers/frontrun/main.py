@@ -54,6 +54,28 @@ def seconds_to_verdict(tool: Tool, directory: Path, is_fixed: bool) -> float:
     return elapsed
 
 
+def seconds_to_retest(splitbrain: str, directory: Path) -> float:
+    """The time until `replay` says that the saved race is gone."""
+    start = time.monotonic()
+    with subprocess.Popen(
+        [splitbrain, "replay"], cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
+    ) as replay:
+        assert replay.stderr
+        if not any(b"The saved run has no findings" in line for line in replay.stderr):
+            sys.exit("expected the fix to pass its replay")
+        elapsed = time.monotonic() - start
+        replay.stderr.read()
+    return elapsed
+
+
+def seconds_with_own_database(tool: Tool, directory: Path) -> float:
+    start = time.monotonic()
+    with postgres(core=0) as database:
+        os.environ["DATABASE_URL"] = database.url
+        seconds_to_verdict(tool, directory, is_fixed=True)
+        return time.monotonic() - start
+
+
 def main() -> None:
     splitbrain = sys.argv[1]
     race_trials = [splitbrain, "sim", "system.toml", "--only-races"]
@@ -72,6 +94,19 @@ def main() -> None:
             for tool in tools:
                 times = [seconds_to_verdict(tool, directory, is_fixed) for _ in range(ROUNDS)]
                 print(f"{tool.name:12}{version:16}{statistics.median(times):5.1f} s")
+
+        # The faulty copy has the saved race.
+        directory = Path(scratch, "faulty")
+        shutil.copy(Path(scratch, "fixed", "app.py"), directory)
+        rounds = [
+            (
+                seconds_to_retest(splitbrain, directory),
+                seconds_with_own_database(tools[1], directory),
+            )
+            for _ in range(ROUNDS)
+        ]
+        for tool, retests in zip(tools, zip(*rounds, strict=True), strict=True):
+            print(f"{tool.name:12}{'after the fix':16}{statistics.median(retests):5.1f} s")
 
 
 main()

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use splitbrain_checkers::Budget;
-use splitbrain_run_files::run_formats::{MARKDOWN, OF_HISTORIES, RunFormat, no_format};
+use splitbrain_run_files::run_formats::{
+    Attachment, MARKDOWN, OF_HISTORIES, PYTHON, RunFormat, no_format,
+};
 
 use super::numbers::{count, megabytes};
 use super::values::{Mapped, assumption};
@@ -66,7 +68,8 @@ pub(crate) struct Convert {
     /// A history file (- for standard input), or a run's number, directory or file
     pub(crate) file: PathBuf,
     /// The output format. For histories: jsonl, edn, json, log. For runs: sbt, events, shiviz,
-    /// perfetto, svg, mermaid. For failed system.toml runs: markdown (a bug report)
+    /// perfetto, svg, mermaid. For failed system.toml runs: markdown (a bug report), python (a
+    /// script that shows a race)
     #[arg(long, value_parser = format)]
     pub(crate) to: To,
     /// The file to write [default: standard output]
@@ -110,7 +113,7 @@ pub(crate) struct Reading {
 pub(crate) enum To {
     History(&'static str),
     Run(RunFormat),
-    BugReport,
+    Attachment(Attachment),
 }
 
 fn renaming(text: &str) -> Result<(String, String), String> {
@@ -122,7 +125,10 @@ fn renaming(text: &str) -> Result<(String, String), String> {
 
 fn format(name: &str) -> Result<To, String> {
     if [MARKDOWN, "md"].contains(&name) {
-        return Ok(To::BugReport);
+        return Ok(To::Attachment(Attachment::BugReport));
+    }
+    if name == PYTHON {
+        return Ok(To::Attachment(Attachment::Script));
     }
     let history = OF_HISTORIES.into_iter().find(|format| *format == name).map(To::History);
     history.or_else(|| RunFormat::named(name).map(To::Run)).ok_or_else(|| no_format(name))

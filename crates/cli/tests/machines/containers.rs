@@ -369,7 +369,37 @@ fn an_edit_in_an_image_only_repeats_the_trials_of_its_request() {
     let changed = "splitbrain sim system.toml --only-races --changed";
     check(&here, changed, 0, &[]);
     write(&here, "app.py", &code.replace("select 1", "select 2"));
-    check(&here, changed, 0, &["reused", "POST /note"]);
+    check(&here, changed, 0, &["Building", "reused", "POST /note"]);
+}
+
+#[test]
+fn a_rebuild_that_reuses_the_first_layers_has_the_new_files_and_its_health_check() {
+    let dockerfile = "FROM docker.io/library/debian:12-slim\nCOPY files /files\n\
+                      HEALTHCHECK --interval=1s CMD true\nCMD [\"sleep\", \"infinity\"]\n";
+    let compose = "services:\n  app: { build: ., init: true }\n  \
+                   task: { build: ., command: ls /files, depends_on: { app: { condition: service_healthy } } }\n";
+    let config = "compose = 'compose.yaml'\nclients.c = { in = 'app', run = 'ls /files; exit 1' }";
+    let files = [("Dockerfile", dockerfile), ("compose.yaml", compose), ("system.toml", config)];
+    let here = project("rebuilt", &files);
+    let test = "splitbrain sim system.toml --seed 0";
+
+    let unique = "$(date +%N)";
+    check(
+        &here,
+        &format!("mkdir files; echo {unique} > files/first-file; {test}"),
+        1,
+        &["first-file"],
+    );
+    let text = check(&here, test, 1, &["first-file"]);
+    assert!(!text.contains("Building"), "{text}");
+
+    let text = check(
+        &here,
+        &format!("mv files/first-file files/second-file; {test}"),
+        1,
+        &["second-file"],
+    );
+    assert!(!text.contains("first-file second-file"), "{text}");
 }
 
 #[test]

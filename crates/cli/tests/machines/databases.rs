@@ -122,10 +122,7 @@ fn a_write_that_cannot_be_compared_is_inconclusive_until_the_file_ignores_it() {
     let clients: [&[&str]; 3] = [&["ticket/{unique}"], &["hold/{unique}"], &["trace/{unique}"]];
     let here = box_office("blind", &[SQLITE, REDIS].concat(), 0, &clients);
     fix(&here);
-    let expected = [
-        "what POST /hold/* writes: it is in cache",
-        "what POST /trace/* writes: payment_log looks like a log",
-    ];
+    let expected = ["what POST /hold/* writes: it is in cache"];
     check(&here, "sim system.toml --calm --runs 2", 2, &expected);
 
     let choices = "races.ignore = ['POST /hold/*']\nraces.include = ['payment_logs']\nenv.FIXED";

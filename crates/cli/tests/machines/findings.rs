@@ -1,14 +1,16 @@
-//! What an owner does with a finding: read it, pass it to a script, and accept it.
+//! What an owner does with a finding: read it, pass it to a script, export it and accept it.
 
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
 use super::stack::{ROOT, check, read, write};
-use super::{SPLITBRAIN, folder};
+use super::{SPLITBRAIN, folder, told};
 
 const TRIALS: &str = "sim system.toml --only-races";
+const PASSWORD: &str = "open-Sesame-77";
 const SYSTEM: &str = r#"
 [machines]
 db = "postgres"
@@ -70,4 +72,82 @@ fn an_accepted_payment_race_does_not_hide_a_stock_race_on_the_same_route() {
 
     accept(&here, &stock, "[accepted.race-data-post-carts-checkout-2]");
     check(&here, TRIALS, 0, &["checkout (RACE-DATA): known", "checkout-2 (RACE-DATA): known"]);
+}
+
+/// The shop of `club.py`, which keeps its orders in a table with this name.
+fn club(test: &str, orders: &str) -> PathBuf {
+    let system = format!(
+        r#"
+        env = {{ ORDERS = "{orders}", FIXED = "0" }}
+        machines.app = "/usr/bin/python3 club.py serve"
+        setup.seed = "/usr/bin/python3 club.py seed"
+        clients.member.requests = [
+            {{ get = "{{app}}/", capture.csrf = "input csrf" }},
+            {{ post = "{{app}}/login", form = {{ csrf = "{{csrf}}", password = "{PASSWORD}" }} }},
+            {{ post = "{{app}}/carts", capture.cart = "cart.id" }},
+            {{ post = "{{app}}/carts/{{cart}}/checkout" }},
+        ]
+        "#
+    );
+
+    let here = folder(&format!("findings-{test}"));
+    write(&here, "club.py", include_str!("findings/club.py"));
+    write(&here, "system.toml", &system);
+    here
+}
+
+/// Runs `reproduce.py` against the club, outside the simulator.
+fn reproduce(here: &Path, fixed: &str, options: &[&str]) -> (i32, String) {
+    let python = |words: &[&str]| {
+        let mut python = Command::new("/usr/bin/python3");
+        let variables =
+            [("ORDERS", "orders"), ("FIXED", fixed), ("PORT", "0"), ("PASSWORD", PASSWORD)];
+        python.args(words).envs(variables).current_dir(here);
+        python
+    };
+    if !here.join("club.db").exists() {
+        told(&mut python(&["club.py", "seed"]));
+    }
+
+    let mut server =
+        python(&["club.py", "serve"]).stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut lines = BufReader::new(server.stdout.take().expect("it is piped")).lines();
+    let port = lines.next().and_then(Result::ok).expect("it prints its port");
+
+    let url = format!("http://127.0.0.1:{port}");
+    let result = told(python(&["reproduce.py", &url, "--attempts", "8"]).args(options));
+    server.kill().and_then(|()| server.wait()).expect("it stops");
+    result
+}
+
+#[test]
+fn an_exported_script_shows_a_race_natively_until_it_is_fixed() {
+    let here = club("script", "orders");
+    check(&here, TRIALS, 1, &["RACE-DATA", "POST /carts/*/checkout"]);
+    check(&here, "convert latest --to python -o reproduce.py", 0, &[]);
+    assert!(!read(here.join("reproduce.py")).contains(PASSWORD));
+
+    check(&here, "convert latest --to markdown -o report.md", 0, &[]);
+    let report = read(here.join("report.md"));
+    assert!(report.contains("python3 reproduce.py URL"), "{report}");
+    assert!(report.lines().take(48).any(|line| line == "## Details"), "{report}");
+
+    let sql = ["--sql", "sqlite3 club.db"];
+    let (status, text) = reproduce(&here, "0", &sql);
+    assert!(status == 1 && text.contains("2.0 instead of 1.0"), "{text}");
+    let (status, text) = reproduce(&here, "1", &sql);
+    assert!(status == 0 && text.contains("showed in 0 of 8 attempts"), "{text}");
+
+    // Both requests get a 200 either way, so only the database can show it.
+    let (status, text) = reproduce(&here, "0", &[]);
+    assert!(status == 2 && text.contains("--sql"), "{text}");
+}
+
+#[test]
+fn how_a_table_is_used_decides_whether_it_is_compared_and_its_name_does_not() {
+    let here = club("names", "sessions");
+    check(&here, TRIALS, 1, &["RACE-DATA", "the table sessions", "only records attempts"]);
+
+    write(&here, "system.toml", &read(here.join("system.toml")).replace("= \"0\"", "= \"1\""));
+    check(&here, &format!("{TRIALS} --verbose"), 0, &["races in visitors"]);
 }

@@ -280,6 +280,14 @@ fn a_daily_job_that_misses_a_clock_change_is_reported_but_a_day_off_is_not() {
 }
 
 #[test]
+fn a_check_that_only_fails_once_days_have_passed_is_reported() {
+    let rule = "[checks.licence]\nrun = 'test $(date +%m) != 04'\nwithin = '1s'";
+    let here =
+        scheduler("expired", &format!("env.TZ = 'Europe/Berlin'\nenv.DAY_OFF = '6'\n{rule}"));
+    check(&here, TRIALS, 1, &["CHECK-FAILED", "when days pass", "licence"]);
+}
+
+#[test]
 fn a_daily_job_that_runs_on_each_instance_is_reported() {
     let races = [["scheduled jobs", "DAILY-JOB", "unclaimed work"]];
     check_broken_and_fixed(&scheduler("twins", "copies = 2"), &races);

@@ -8,7 +8,8 @@
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::sync::{LazyLock, PoisonError, RwLock};
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError, RwLock};
+use std::time::{Duration, Instant};
 use std::{env, fs, io};
 
 use anyhow::anyhow;
@@ -16,8 +17,20 @@ use serde::Serialize;
 use serde_json::Value;
 use splitbrain_stack_model::messages::http::{json_scalar, map_json_scalars};
 use splitbrain_stack_model::text::secrets::Secrets;
+use splitbrain_term::CLEAR_LINE;
+use splitbrain_term::text::shown;
 
 static SECRETS: LazyLock<RwLock<Secrets>> = LazyLock::new(RwLock::default);
+static STATUS: Mutex<Status> = Mutex::new(Status { is_on_screen: false, last_output: None });
+
+const SILENCE_MAX: Duration = Duration::from_secs(8);
+/// A status line that wraps could not be redrawn.
+const COLUMNS: usize = 79;
+
+struct Status {
+    is_on_screen: bool,
+    last_output: Option<Instant>,
+}
 
 /// Keeps secrets out of all later output. One that is also part of the path to `system.toml` is
 /// left to the reports, because saved runs and suggested commands need that path.
@@ -55,16 +68,54 @@ pub fn redacted_error(error: anyhow::Error) -> anyhow::Error {
     if safe == message { error } else { anyhow!(safe) }
 }
 
+/// Says what is taking so long. A terminal gets one line that is redrawn, and a log gets a new line
+/// whenever it has been silent for a while.
+pub fn show_status(text: &str, elapsed: Duration, is_terminal: bool) {
+    let mut status = STATUS.lock().unwrap_or_else(PoisonError::into_inner);
+    let line = format!("[{}:{:02}] {text}", elapsed.as_secs() / 60, elapsed.as_secs() % 60);
+
+    if is_terminal {
+        status.is_on_screen = true;
+        _ = splitbrain_term::write_err(&format!(
+            "{CLEAR_LINE}{}",
+            shown(&redacted(&line), COLUMNS)
+        ));
+    } else if status.last_output.map_or(elapsed, |time| time.elapsed()) >= SILENCE_MAX {
+        status.last_output = Some(Instant::now());
+        _ = splitbrain_term::write_err(&for_terminal(&format!("{line}\n")));
+    }
+}
+
+pub fn clear_status() {
+    let mut status = STATUS.lock().unwrap_or_else(PoisonError::into_inner);
+    if std::mem::take(&mut status.is_on_screen) {
+        _ = splitbrain_term::write_err(CLEAR_LINE);
+    }
+}
+
+/// Keeps the status away until the guard is dropped.
+fn begin_output() -> MutexGuard<'static, Status> {
+    let mut status = STATUS.lock().unwrap_or_else(PoisonError::into_inner);
+    if std::mem::take(&mut status.is_on_screen) {
+        _ = splitbrain_term::write_err(CLEAR_LINE);
+    }
+    status.last_output = Some(Instant::now());
+    status
+}
+
 pub fn write_out(text: &str) -> io::Result<()> {
+    let _status = begin_output();
     splitbrain_term::write_out(&for_terminal(text))
 }
 
 pub fn write_err(text: &str) -> io::Result<()> {
+    let _status = begin_output();
     splitbrain_term::write_err(&for_terminal(text))
 }
 
 /// Prints a JSON document, followed by a newline.
 pub fn write_json_out(json: &str) -> io::Result<()> {
+    let _status = begin_output();
     splitbrain_term::write_out(&(redacted_json(json).replace("##[", "##\\u005b") + "\n"))
 }
 

@@ -8,12 +8,15 @@
 //! This module holds the decisions, and `run/phases/races` carries them out. `step` and `recording`
 //! describe the requests, `plan` pairs them, and `shards` divides the pairs among systems.
 //! `sharing`, `points` and `cuts` decide where to interrupt a pair. `facts`, `mask` and `compare`
-//! look for a difference, `exceptions` excuses some, and `explain` turns the rest into findings.
-//! `observed` does the same for requests that overlapped in an ordinary run.
+//! look for a difference, `bookkeeping` and `exceptions` excuse some, and `explain` turns the rest
+//! into findings, which `harm` ranks. `observed` does the same for requests that overlapped in an
+//! ordinary run.
 //!
 //! `objects` and `limits` let several users want the same last place. `calendar` and `daily` are
-//! about scheduled jobs, and `gaps` lists what none of this could test.
+//! about scheduled jobs, and `gaps` lists what none of this could test. `script` lets
+//! someone without splitbrain see a race.
 
+pub mod bookkeeping;
 pub(crate) mod calendar;
 pub mod compare;
 pub(crate) mod cuts;
@@ -23,6 +26,7 @@ mod exceptions;
 pub mod explain;
 pub mod facts;
 pub mod gaps;
+mod harm;
 pub(crate) mod idle;
 pub(crate) mod limits;
 mod mask;
@@ -32,6 +36,7 @@ pub mod outline;
 pub mod plan;
 pub mod points;
 pub mod recording;
+pub mod script;
 pub mod shards;
 pub(crate) mod sharing;
 pub mod step;

@@ -520,14 +520,24 @@ impl Record {
                     .flat_map(|line| [&mut line.value, &mut line.key]),
             );
         }
-        texts.iter().for_each(|text| self.secrets.learn(text));
+        // Most texts occur many times.
+        let distinct = BTreeSet::from_iter(texts.iter().map(|text| text.as_str()));
+        distinct.into_iter().for_each(|text| self.secrets.learn(text));
         values.iter().for_each(|value| self.secrets.learn(&value.to_string()));
         for (field, value) in rows.iter_mut().flat_map(|it| it.named_values()) {
             self.secrets.learn(&field);
             self.secrets.learn(value);
         }
         rows.into_iter().for_each(|it| it.hide_secrets(&self.secrets));
-        texts.into_iter().for_each(|text| self.secrets.hide(text));
+        let mut hidden = BTreeMap::new();
+        for text in texts {
+            let safe = hidden.entry(std::mem::take(text)).or_insert_with_key(|original| {
+                let mut safe = original.clone();
+                self.secrets.hide(&mut safe);
+                safe
+            });
+            text.clone_from(safe);
+        }
         self.power_cuts.iter_mut().for_each(|cut| cut.hide_secrets(&self.secrets));
         for value in values {
             let mut text = value.to_string();

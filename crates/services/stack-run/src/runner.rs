@@ -108,6 +108,24 @@ impl<'a> Runner<'a> {
         Ok(result)
     }
 
+    /// Takes over a costly setup from before the user's last edit, if there is one. Runs then show
+    /// how the current code behaves on the old data, so no verdict may rely on them.
+    pub fn set_up_as_before(&mut self) -> bool {
+        let open = |stage| SetupCache::open(self.system, &self.installed, stage);
+        let Some(result) = open(Stage::Steps).and_then(|it| it.restore_outdated(&self.disks))
+        else {
+            return false;
+        };
+        if let Some(warm_up) = open(Stage::WarmUp { steps: 0 }) {
+            warm_up.restore_unchecked(&self.disks);
+        }
+
+        self.disks.age = result.duration;
+        self.disks.first_starts = result.first_starts;
+        self.disks.is_complete = true;
+        true
+    }
+
     /// Makes all later runs report the files that they use, for [`Runner::inputs`].
     pub fn watch_files(&mut self) {
         self.observations = Some(Mutex::default());
@@ -227,6 +245,7 @@ impl<'a> Runner<'a> {
             is_cancelled,
             on_fault,
             on_trials: &|news| monitor.on_trials(news),
+            time_used: &|| monitor.time_used(),
         };
         let certificates = self.certificates.as_ref();
         let work = |backend: &mut dyn Backend| {

@@ -70,6 +70,7 @@ pub fn execute_in(
         is_cancelled,
         on_fault: &|| {},
         on_trials: &|_| {},
+        time_used: &|| 0,
     };
     run::run(
         environment,

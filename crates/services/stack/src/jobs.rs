@@ -13,9 +13,19 @@ use std::thread;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Priority {
     Confirmation,
-    Trials,
-    /// The run with this seed.
-    Faults(u64),
+    /// The shards of the race trials and the runs with faults take turns.
+    Turn(u64),
+}
+
+impl Priority {
+    pub(crate) const fn of_shard(shard: usize) -> Self {
+        Self::Turn(2 * shard as u64)
+    }
+
+    /// The first seed with faults is 1, and follows the second shard.
+    pub(crate) const fn of_seed(seed: u64) -> Self {
+        Self::Turn(seed.saturating_mul(2).saturating_add(1))
+    }
 }
 
 type Job<'env> = Box<dyn FnOnce(&Jobs<'env>) + Send + 'env>;
@@ -115,22 +125,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_confirmation_comes_before_the_rest_of_its_job_and_faults_come_last() {
+    fn a_confirmation_comes_before_the_rest_of_its_job_and_faults_take_turns_with_trials() {
         let (sender, receiver) = mpsc::channel();
         let order = Jobs::with(1, |jobs| {
-            jobs.submit(Priority::Trials, move |jobs| {
+            jobs.submit(Priority::of_shard(0), move |jobs| {
                 let say = |name| {
                     let sender = sender.clone();
                     move |_: &Jobs<'_>| sender.send(name).unwrap()
                 };
-                jobs.submit(Priority::Faults(2), say("seed 2"));
-                jobs.submit(Priority::Faults(1), say("seed 1"));
-                jobs.submit(Priority::Trials, say("next shard"));
+                jobs.submit(Priority::of_seed(2), say("seed 2"));
+                jobs.submit(Priority::of_seed(1), say("seed 1"));
+                jobs.submit(Priority::of_shard(1), say("shard 1"));
+                jobs.submit(Priority::of_shard(2), say("shard 2"));
                 jobs.run_next(say("confirmation"));
                 sender.send("own shard").unwrap();
             });
             Vec::from_iter(receiver)
         });
-        assert_eq!(order, ["confirmation", "own shard", "next shard", "seed 1", "seed 2"]);
+        assert_eq!(order, ["confirmation", "own shard", "shard 1", "seed 1", "shard 2", "seed 2"]);
     }
 }

@@ -14,6 +14,8 @@ use splitbrain_term::text::listed;
 
 /// The shortest overtime, which is enough to suggest checks for a small system.
 const OVERTIME_MIN: Duration = Duration::from_secs(30);
+/// With the overtime and a typical setup, the default test then ends within ten minutes.
+const DEFAULT_TIME: Duration = Duration::from_secs(6 * 60);
 
 #[derive(Default)]
 pub struct Options {
@@ -100,8 +102,12 @@ pub(crate) enum Clock {
 }
 
 impl Options {
+    pub(crate) fn time_limit(&self) -> Option<Duration> {
+        self.budget.time.or(self.budget.is_default.then_some(DEFAULT_TIME))
+    }
+
     pub(crate) fn clock(&self, elapsed: Duration) -> Clock {
-        let Some(limit) = self.budget.time else { return Clock::Running };
+        let Some(limit) = self.time_limit() else { return Clock::Running };
         match elapsed.checked_sub(limit) {
             None => Clock::Running,
             Some(over) if self.is_real || over < OVERTIME_MIN.max(limit / 5) => Clock::Overtime,
@@ -210,9 +216,9 @@ impl Options {
             && !self.is_real
     }
 
-    /// The race trials leave most of a time limit to the faults.
+    /// The race trials leave a part of the time limit to the faults.
     pub(crate) fn time_for_races(&self) -> Option<Duration> {
-        self.budget.time.map(|it| if self.races == Races::Only { it } else { it / 3 })
+        self.time_limit().map(|it| if self.races == Races::Only { it * 4 / 5 } else { it * 3 / 5 })
     }
 
     pub(crate) fn only_deploys(&self) -> bool {

@@ -60,6 +60,7 @@ pub(crate) enum Progress<'a> {
     /// The race trials are running. The number of pairs is not known at first.
     Races {
         pairs_left: Option<usize>,
+        trials: u64,
         unconfirmed: usize,
         confirmed: usize,
     },
@@ -191,10 +192,13 @@ impl<'s> Pipeline<'_, 's> {
         let end = self.inject_faults(&mut search, has_verdict, results)?;
         let SearchEnd::Finished { last_run } = end else { return Ok(None) };
 
+        let is_cut_short = self.options.budget.is_default && (self.clock)() > Clock::Running;
+        results.summary.skipped.extend(is_cut_short.then_some("further runs with faults"));
+
         // Repeat some of those faults on their own.
         self.follow_up(&mut search.runs, has_verdict, results)?;
         let has_passed = results.examples.is_empty() && results.summary.would_pass(self.options);
-        results.reuse.keep_points(search.sweep.known_points(has_passed));
+        results.reuse.keep_points(search.sweep.known_points(has_passed && !is_cut_short));
         Ok(Some(last_run.map_or(baseline, |run| *run)))
     }
 

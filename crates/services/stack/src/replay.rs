@@ -78,6 +78,13 @@ pub(crate) fn repeat(lab: Lab<'_>, recipe: &Recipe) -> Result<RunResult, Halt> {
     }
 }
 
+/// Whether a replay has had the faults or the race trial of the saved run, and no new symptom.
+pub(crate) fn repeats_saved_run(exact: &RunResult) -> bool {
+    let has_trial = !exact.recipe.races.has_trials() || exact.trials.pairs > 0;
+    let has_new_symptom = new_symptoms(exact).any(|symptom| symptom != Suspect::REJECTION);
+    exact.fired.is_superset(&exact.recipe.fired) && has_trial && !has_new_symptom
+}
+
 /// The verdict on the current code. `exact` is the replay of the saved recipe.
 pub(crate) fn test_fix<'a>(
     system: &'a System,

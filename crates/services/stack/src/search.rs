@@ -47,9 +47,9 @@ pub(crate) struct Search<'a, 'env> {
 type Avoid<'a> = &'a dyn Fn(&Recipe) -> Recipe;
 
 impl Search<'_, '_> {
-    /// Gives the spare threads something to do before the search begins.
+    /// Lets the first runs take turns with the race trials, before the search begins.
     pub(crate) fn start_early(&mut self, avoid: Avoid<'_>) {
-        let guesses = self.guesses(avoid);
+        let guesses = Vec::from_iter(self.sweep.guesses(self.threads + 2).iter().map(avoid));
         self.runs.expect(&guesses, true);
     }
 

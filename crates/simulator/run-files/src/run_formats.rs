@@ -30,6 +30,8 @@ pub enum RunFormat {
 
 /// The format of a bug report, which only `system.toml` runs have.
 pub const MARKDOWN: &str = "markdown";
+/// The format of a script that shows one of their races.
+pub const PYTHON: &str = "python";
 
 /// The maximum number of messages and notes in a sequence diagram. Mermaid refuses long texts.
 const MERMAID_LINES: usize = 200;
@@ -88,8 +90,12 @@ pub const OF_HISTORIES: [&str; 4] = ["jsonl", "edn", "json", "log"];
 
 /// The error for a name that no format has.
 pub fn no_format(name: &str) -> String {
-    let names =
-        || OF_HISTORIES.into_iter().chain(RunFormat::ALL.map(RunFormat::name)).chain([MARKDOWN]);
+    let names = || {
+        OF_HISTORIES
+            .into_iter()
+            .chain(RunFormat::ALL.map(RunFormat::name))
+            .chain([MARKDOWN, PYTHON])
+    };
     nearest(name, names()).map_or_else(
         || format!("expected one of {}", names().collect::<Vec<_>>().join(", ")),
         |near| format!("did you mean {near:?}?"),
@@ -102,15 +108,45 @@ pub fn convert(run: &Path, to: RunFormat, out: Option<&Path>) -> Result<u8> {
     write_to(out, &to.write(&Kept::open(&found)?)?)
 }
 
-/// Writes the bug report that was saved with a run, to a file or to standard output.
-pub fn export_bug_report(run: &Path, out: Option<&Path>) -> Result<u8> {
+/// A file that is saved with a failed `system.toml` run, for someone who doesn't have splitbrain.
+#[derive(Clone, Copy, Debug)]
+pub enum Attachment {
+    /// A description in Markdown.
+    BugReport,
+    /// A Python script that shows a race.
+    Script,
+}
+
+impl Attachment {
+    /// Its name in the run's directory.
+    pub const fn file_name(self) -> &'static str {
+        match self {
+            Self::BugReport => "bug-report.md",
+            Self::Script => "reproduce.py",
+        }
+    }
+
+    const fn why_missing(self) -> &'static str {
+        match self {
+            Self::BugReport => "bug report; only failed system.toml runs have one",
+            Self::Script => {
+                "script; only a confirmed overlap of two requests has one, and only if it shows in \
+                 a response or a table"
+            }
+        }
+    }
+}
+
+/// Writes one of a run's attachments to a file or to standard output.
+pub fn export(run: &Path, attachment: Attachment, out: Option<&Path>) -> Result<u8> {
     let found = runs::find(runs::RUNS.as_ref(), &run.to_string_lossy())?;
     let file = if found.is_dir() { &found } else { found.parent().unwrap_or(&found) }
-        .join("bug-report.md");
+        .join(attachment.file_name());
     anyhow::ensure!(
         file.is_file(),
-        "{} has no bug report; only failed system.toml runs have one. If an older splitbrain saved this run, repeat the test",
-        found.display()
+        "{} has no {}. If an older splitbrain saved this run, repeat the test",
+        found.display(),
+        attachment.why_missing()
     );
     write_to(
         out,

@@ -47,6 +47,11 @@ impl DiskCache {
         self.entry(key).exists()
     }
 
+    /// Where an entry's files are. Unlike a copy, they may be damaged or disappear.
+    pub(crate) fn path(&self, key: u64) -> PathBuf {
+        self.entry(key).join(FILES)
+    }
+
     /// Copies an entry to a new directory. Returns false if it is missing or damaged.
     pub(crate) fn restore(&self, key: u64, target: &Path) -> bool {
         let entry = self.entry(key);

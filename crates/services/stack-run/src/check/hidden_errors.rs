@@ -26,6 +26,7 @@ const ALREADY_DONE: [&[&str]; 5] = [
 const UNKNOWN_OWNER: [&str; 4] = ["1133", "1227", "1410", "1449"];
 /// The SQLSTATE for a missing role or other object.
 const UNDEFINED_OBJECT: &str = "42704";
+const UNDEFINED_COLUMN: &str = "42703";
 /// A syntax error is never deliberate in PostgreSQL. MySQL clients use them to detect features.
 const SYNTAX_ERROR: &str = "42601";
 
@@ -80,8 +81,11 @@ fn may_be_ignored(call: &Call) -> bool {
     // Dumps name owners that don't exist on a fresh server.
     let is_ownership =
         UNKNOWN_OWNER.contains(&code) || code == UNDEFINED_OBJECT && message.contains("role ");
+    let is_already_gone = [UNDEFINED_OBJECT, UNDEFINED_COLUMN].contains(&code)
+        && call.kind.signature.verb.starts_with("ALTER")
+        && call.text.to_lowercase().contains(" drop ");
     // Whether a gRPC method writes is only a guess from its name.
-    is_done || is_ownership || call.kind.signature.verb.starts_with("gRPC")
+    is_done || is_already_gone || is_ownership || call.kind.signature.verb.starts_with("gRPC")
 }
 
 #[cfg(test)]
@@ -128,6 +132,17 @@ mod tests {
             ("gRPC Users/Resolve: NOT_FOUND", "doubtful"),
         ] {
             assert_eq!(severity(calls, ""), expected, "{calls}");
+        }
+    }
+
+    #[test]
+    fn a_migration_may_drop_what_is_already_gone() {
+        for (change, is_fatal) in [("drop constraint c", false), ("alter c type int", true)] {
+            let mut record = record(&system(""), 0, "app db ALTER t: 42704");
+            record.calls.raw[0].text = format!("alter table t {change}");
+
+            let found = find(&Vec::from_iter(&record.calls));
+            assert_eq!(found.fatal.is_some(), is_fatal, "{change}");
         }
     }
 

@@ -37,6 +37,10 @@ pub struct Race {
     /// The calls to show, starting with the most important.
     pub calls: Vec<CallId>,
     pub differences: Vec<Contrast>,
+    /// The columns that have ended up wrong, in lowercase.
+    pub columns: BTreeSet<String>,
+    /// A Python script that shows it against the running application.
+    pub script: Option<String>,
 }
 
 /// What a race does to the people who use the service, starting with the worst.
@@ -45,13 +49,19 @@ pub enum Harm {
     /// Something outside the system happens twice, such as a payment or an email.
     RepeatedEffect,
     FailedCheck,
+    /// Money or stock is wrong, or a limit is exceeded.
+    WrongAmount,
     /// The service stops serving everyone.
     Outage,
+    /// One user's request damages the data of another.
+    OthersData,
     /// Something that a user asked for is done twice, such as an order.
     RepeatedWork,
     WrongData,
     /// A request fails, but the user knows.
     Error,
+    /// Only a table that sounds like a log is wrong.
+    Bookkeeping,
     /// A row is left over, and nothing was seen to use it.
     Leftover,
 }
@@ -107,6 +117,15 @@ impl Pattern {
         name: "check then insert",
         fix: "rely on a unique constraint, and handle its error or use an upsert",
         lesson: "sql-races",
+    };
+    pub(crate) const UNHANDLED_DUPLICATE: Self = Self {
+        fix: "catch the error of the constraint that you already have, or use an upsert",
+        ..Self::CHECK_THEN_INSERT
+    };
+    /// Normal use also has several rows with the values that the request looks for.
+    pub(crate) const CONDITIONAL_INSERT: Self = Self {
+        fix: "lock the parent row with FOR UPDATE before the check, and insert in that transaction",
+        ..Self::CHECK_THEN_INSERT
     };
     pub(crate) const CHECK_THEN_ACT: Self = Self {
         name: "check then act",
@@ -236,8 +255,13 @@ impl Pattern {
 
     /// The same pattern, with advice that a store can follow.
     pub(crate) fn for_store(self, store: Store) -> Self {
-        let is_about_locks =
-            [Self::LOST_UPDATE, Self::CHECK_THEN_ACT, Self::WRITE_SKEW, Self::UNHANDLED_CONFLICT];
+        let is_about_locks = [
+            Self::LOST_UPDATE,
+            Self::CONDITIONAL_INSERT,
+            Self::CHECK_THEN_ACT,
+            Self::WRITE_SKEW,
+            Self::UNHANDLED_CONFLICT,
+        ];
         match store {
             _ if !is_about_locks.contains(&self) => self,
             Store::SqlServer => self,
@@ -260,7 +284,7 @@ impl Pattern {
     /// The pattern behind a PostgreSQL or MySQL error that concurrency can cause.
     pub fn of_error(code: &str) -> Option<Self> {
         match code {
-            "23505" | "23P01" | "1062" => Some(Self::CHECK_THEN_INSERT),
+            "23505" | "23P01" | "1062" => Some(Self::UNHANDLED_DUPLICATE),
             "23503" | "23514" | "1451" | "1452" | "3819" | "4025" => Some(Self::CHECK_THEN_ACT),
             "40P01" | "1213" => Some(Self::DEADLOCK),
             "40001" | "55P03" | "1020" | "1205" | "3572" => Some(Self::UNHANDLED_CONFLICT),

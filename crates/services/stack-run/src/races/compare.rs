@@ -25,6 +25,8 @@ pub(crate) struct References {
     pub request: String,
     /// The tables that the other requests of the visit read.
     pub used_tables: BTreeSet<String>,
+    /// The tables to which one user's visit adds several rows.
+    pub shared_tables: BTreeSet<String>,
     pub trials: Vec<(Schedule, Trial)>,
 }
 
@@ -46,10 +48,14 @@ pub struct Difference {
     pub(crate) contrasts: Vec<Contrast>,
     /// A field that has another value than in the reference, such as a job's status.
     pub(crate) wrong_value: Option<String>,
-    /// The tables and columns in which the changed rows differ.
+    /// The tables and columns in which the new or changed rows differ.
     pub(crate) wrong_columns: BTreeSet<(String, String)>,
+    /// See [`References::shared_tables`].
+    pub(crate) shared_tables: BTreeSet<String>,
     /// Whether the service rejected one of the requests.
     pub(crate) has_loser: bool,
+    /// Whether both succeeded, with statuses or redirects that no serial order has.
+    pub(crate) has_unusual_successes: bool,
     /// The finding's whole message, unless that is made from the other fields.
     pub(crate) headline: Option<String>,
     /// Whether every instance of a service has run a scheduled job.
@@ -133,7 +139,10 @@ impl References {
             wrong_value: subjects.iter().find_map(|it| wrong_value(it, &actual, &expected)),
             wrong_columns: wrong_columns(&subjects, &actual, &expected),
             subjects,
+            shared_tables: self.shared_tables.clone(),
             has_loser: self.accepted(trial).is_some(),
+            has_unusual_successes: [A, B].iter().all(|side| trial.has_succeeded(*side))
+                && self.serial().all(|serial| destinations(serial) != destinations(trial)),
             ..Difference::default()
         })
     }
@@ -348,6 +357,12 @@ impl References {
     }
 }
 
+/// The statuses of a pair's responses, each with the start of its redirect.
+fn destinations(trial: &Trial) -> BTreeSet<Vec<&str>> {
+    let replies = trial.replies.iter().flatten();
+    replies.map(|reply| reply.shape.split(' ').take(2).collect()).collect()
+}
+
 fn has_same_fields(one: &Trial, other: &Trial) -> bool {
     let [one, other] = [one, other].map(|trial| {
         let facts = trial.facts.iter();
@@ -399,7 +414,7 @@ fn wrong_columns(
     expected: &View,
 ) -> BTreeSet<(String, String)> {
     let mut columns = BTreeSet::new();
-    for subject in subjects.iter().filter(|(kind, _)| *kind == FactKind::Updated) {
+    for subject in subjects.iter().filter(|(kind, _)| *kind <= FactKind::Updated) {
         let [own, usual] = [actual, expected].map(|view| {
             let rows = view.get(subject).into_iter().flatten();
             BTreeSet::from_iter(rows.flatten())

@@ -11,7 +11,6 @@ use splitbrain_stack_model::protocol::DataEffect;
 use splitbrain_stack_model::time::SECOND;
 
 use super::effects::is_side_effect;
-use super::tables::is_bookkeeping;
 use crate::record::footprint::target;
 use crate::record::{Call, Record};
 
@@ -111,7 +110,7 @@ fn visibility(system: &System, record: &Record, id: CallId) -> Option<u8> {
     if is_side_effect(system, call) {
         return Some(0);
     }
-    let is_ignored = is_bookkeeping(target(call)) || system.races.ignores(target(call));
+    let is_ignored = system.races.ignores(target(call));
     let is_row = system.program(call.to).dialect().is_some() && !call.kind.signature.is_http();
     match call.kind.signature.verb.as_str() {
         _ if is_ignored || !is_row => None,

@@ -12,11 +12,13 @@ use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, St
 use super::compare::{Difference, RESPONSES, status_text};
 use super::effects::repetition;
 use super::facts::FactKind;
+use super::harm;
 use super::points::{Cut, Stage};
 use super::trial::{A, B, Trial};
 use crate::check::Failure;
 use crate::check::race::{Harm, Pattern, RACE_BURST, RACE_DATA, RACE_SUCCESS, Race, Store};
 use crate::record::footprint::{Footprint, is_redis, target};
+use crate::record::snapshot::words;
 use crate::record::{Call, Record};
 
 /// `names` are those of the two requests.
@@ -27,10 +29,11 @@ pub fn failure(
     trial: &Trial,
     difference: &Difference,
 ) -> Failure {
-    // The table that is written first is usually the cause, and the others follow from it.
+    // Of equally important tables, the one that is written first is usually the cause.
     let writes = || trial.calls.iter().map(|it| &record.calls[it.0]).filter(|it| it.may_write());
     let rank = |name: &str| {
-        writes().position(|it| name.split('.').next() == Some(target(it))).unwrap_or(usize::MAX)
+        let first_write = writes().position(|it| name.split('.').next() == Some(target(it)));
+        (harm::rank(name, difference), first_write.unwrap_or(usize::MAX))
     };
     let difference = &mut difference.clone();
     difference.subjects.shared_sort_by_key(|it| rank(&it.1));
@@ -137,7 +140,8 @@ pub fn situation(pair: &Pair, [a, b]: &[String; 2]) -> String {
         PairKind::Redelivery => format!("the webhook {a} is delivered again"),
         PairKind::Retry => format!("{a} fails halfway and is retried"),
         PairKind::Burst => format!("many {a} requests arrive at once"),
-        PairKind::Days(change) => format!("the clocks change in {}", change.zone),
+        PairKind::Days(change) if change.offsets[0] == change.offsets[1] => "days pass".into(),
+        PairKind::Days(change) => format!("days pass and the clocks change in {}", change.zone),
     };
     match &pair.start {
         Start::Current | Start::Initial => format!("when {what}"),
@@ -205,10 +209,12 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
         data: damaged_data(record, trial, difference),
         pattern: pattern(record, pair, trial, difference)
             .for_store(store(record, trial, difference)),
-        harm: harm(record, trial, difference),
+        harm: harm(record, pair, trial, difference),
         sides,
         calls: key_calls(record, trial, difference),
         differences: difference.contrasts.clone(),
+        columns: set_of(difference.wrong_columns.iter().map(|(_, name)| name.to_lowercase())),
+        script: None,
     }
 }
 
@@ -235,42 +241,22 @@ pub(crate) fn damaged_data(
     if data.is_empty() { [RESPONSES.into()].into() } else { data }
 }
 
-pub(crate) fn harm(record: &Record, trial: &Trial, difference: &Difference) -> Harm {
-    let has_extra = |wanted| difference.surplus.iter().any(|(kind, _)| *kind == wanted);
-    if has_extra(FactKind::Called) {
-        return Harm::RepeatedEffect;
-    }
-    if difference.id == RACE_BURST {
-        return Harm::Outage;
-    }
-    if difference.error.is_some() {
-        return Harm::Error;
-    }
-    let only_adds_rows = difference.subjects.iter().all(|subject @ (kind, _)| {
-        matches!(kind, FactKind::Inserted | FactKind::NewFile)
-            && difference.surplus.contains(subject)
-    });
-    if !has_extra(FactKind::Inserted) && !has_extra(FactKind::NewFile) {
-        return Harm::WrongData;
-    }
+pub(crate) fn harm(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference) -> Harm {
     // An unwanted row matters if a request checks that table, or if both users were told it worked.
     let reads =
         trial.calls.iter().map(|(id, _)| &record.calls[*id]).filter(|call| !call.may_write());
     let read = Footprint::of(reads).touched;
     let is_checked = difference.subjects.iter().any(|(_, table)| read.contains(table))
         || store(record, trial, difference) == Store::Sqlite;
-    if only_adds_rows && !is_checked && difference.has_loser {
-        Harm::Leftover
-    } else {
-        Harm::RepeatedWork
-    }
+
+    harm::of(pair, difference, is_checked)
 }
 
 /// Whether a difference is a bug of its own, even if another overlap of its pair gets an error. A
 /// lock stops a lost write to a file, but not a reader from seeing that file half written.
 pub(crate) fn stands_alone(record: &Record, trial: &Trial, difference: &Difference) -> bool {
     let is_in_file = difference.id == RACE_DATA && store(record, trial, difference) == Store::Files;
-    is_in_file || harm(record, trial, difference) == Harm::RepeatedEffect
+    is_in_file || difference.repeated_effect().is_some()
 }
 
 /// The last statement that the database rejected because of the other side.
@@ -337,6 +323,42 @@ fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
     }
 }
 
+/// A unique constraint only fits if the request has looked for a row by its values, and found none.
+/// A condition on a range or a state means that other rows may have the same values.
+fn pattern_of_insert(record: &Record, trial: &Trial, difference: &Difference) -> Pattern {
+    const FILTERS: [&str; 12] = [
+        "active", "between", "deleted", "false", "like", "not", "null", "or", "state", "status",
+        "sum", "true",
+    ];
+
+    let is_lookup = |read: &Call| {
+        let text = read.text.to_lowercase();
+        let unquoted = String::from_iter(text.split('\'').step_by(2));
+        let Some((_, condition)) = unquoted.split_once(" where ") else { return false };
+        let condition = condition.split(" order by ").next().unwrap_or(condition);
+
+        let has_found = read.response.as_ref().is_some_and(|it| !it.is_empty());
+        let is_count = ["count(", "exists"].iter().any(|word| unquoted.contains(word));
+        let has_filter = condition.contains(['<', '>'])
+            || unquoted.contains("sum(")
+            || words(condition).iter().any(|word| FILTERS.contains(&word.as_str()));
+        (is_count || !has_found) && !has_filter
+    };
+
+    let is_about_extra_row = |read: &&Call| {
+        let subject = (FactKind::Inserted, target(read).to_owned());
+        !read.may_write() && difference.surplus.contains(&subject)
+    };
+    let mut reads = trial.calls.iter().map(|(id, _)| &record.calls[*id]).filter(is_about_extra_row);
+    let is_unique =
+        |read: &Call| is_lookup(read) && !difference.shared_tables.contains(target(read));
+
+    match reads.next() {
+        Some(read) if !is_unique(read) => Pattern::CONDITIONAL_INSERT,
+        _ => Pattern::CHECK_THEN_INSERT,
+    }
+}
+
 fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference) -> Pattern {
     let calls = || trial.calls.iter().map(|it| &record.calls[it.0]);
     let read = Footprint::of(calls().filter(|it| !it.may_write())).touched;
@@ -372,9 +394,8 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         _ if has_failed_reader && calls().any(Call::is_file_operation) => Pattern::CHECK_THEN_ACT,
         _ if has_failed_reader => Pattern::INCONSISTENT_READ,
         _ if matches!(pair.start, Start::LastOne(_)) => Pattern::CHECK_THEN_ACT,
-        _ if has_surplus(FactKind::Duplicate) || inserts_what_it_checked && is_same_row => {
-            Pattern::CHECK_THEN_INSERT
-        }
+        _ if has_surplus(FactKind::Duplicate) => Pattern::CHECK_THEN_INSERT,
+        _ if inserts_what_it_checked && is_same_row => pattern_of_insert(record, trial, difference),
         _ if inserts_what_it_checked => Pattern::WRITE_SKEW,
         _ if [FactKind::Inserted, FactKind::NewFile, FactKind::Called]
             .map(has_surplus)
@@ -410,15 +431,20 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
         let mut reads = trial.reads.values().filter_map(|it| it.call);
         chosen.extend(reads.find(|it| calls[*it].kind.signature.to_string() == *name));
     }
-    // The read that went stale, and the other side's version of it.
-    if let Some(read) =
-        held.filter(|it| !calls[*it].may_write() && last_write.is_none_or(|last| *it < last))
-    {
-        chosen.extend(
-            [read]
-                .into_iter()
-                .chain(all().find(|it| *it > read && calls[*it].kind == calls[read].kind)),
-        );
+    // The read that went stale, and the other side's version of it. If the held side has read the
+    // damaged table before, that read is the one.
+    let damaged = difference.subjects.first().map(|(_, name)| name.as_str());
+    let has_read_damaged_table = |read: CallId| {
+        let mut earlier = all().take_while(|id| *id < read).map(|id| &calls[id]);
+        Some(target(&calls[read])) != damaged
+            && earlier.any(|call| !call.may_write() && Some(target(call)) == damaged)
+    };
+    let is_stale =
+        |read: &CallId| !calls[*read].may_write() && last_write.is_none_or(|last| *read < last);
+    let held = held.filter(|call| calls[*call].may_write() || !has_read_damaged_table(*call));
+    if let Some(read) = held.filter(is_stale) {
+        let twin = all().find(|it| *it > read && calls[*it].kind == calls[read].kind);
+        chosen.extend([read].into_iter().chain(twin));
     }
     // A write that matched nothing makes no sense without the one that got there first.
     let is_empty = |id: &CallId| {
@@ -458,11 +484,13 @@ fn sets_wrong_column(write: &Call, difference: &Difference) -> bool {
     let names = targets.filter_map(|name| name.split(is_punctuation).rfind(|it| !it.is_empty()));
     let names = set_of(names);
 
+    // If there is a row too many, its insert has done the damage.
+    let has_extra_row = difference.surplus.contains(&(FactKind::Inserted, target(write).into()));
     let mut columns = difference.wrong_columns.iter().filter(|(table, _)| table == target(write));
-    columns.any(|(_, column)| names.contains(column.to_lowercase().as_str()))
+    !has_extra_row && columns.any(|(_, column)| names.contains(column.to_lowercase().as_str()))
 }
 
-/// One side's write that has damaged a table, or else its first, with the read before it and the
+/// One side's last write of a wrong value to a table, or else its first, with the read before it and the
 /// commit after it. If it never read the table, its second write may explain a deadlock.
 fn accesses(
     record: &Record,
@@ -474,12 +502,13 @@ fn accesses(
     let own =
         ids.iter().copied().filter(|it| target(&record.calls[*it]) == table && !is_commit(it));
     let mut writes = own.clone().filter(|it| record.calls[*it].may_write());
-    let harmful = writes.clone().find(|it| sets_wrong_column(&record.calls[*it], difference));
+    let harmful = writes.clone().rfind(|it| sets_wrong_column(&record.calls[*it], difference));
     let write = harmful.or(writes.clone().next());
     let mut reads = own.filter(|it| !record.calls[*it].may_write());
+    let first_write = writes.clone().next();
     let read = reads
         .clone()
-        .take_while(|it| write.is_none_or(|write| *it < write))
+        .take_while(|it| first_write.is_none_or(|write| *it < write))
         .last()
         .or(reads.next());
     let uncommitted = write.filter(|it| record.calls[*it].class == CallClass::UncommittedWrite);

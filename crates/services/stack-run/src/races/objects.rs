@@ -19,7 +19,7 @@ pub(crate) fn is_login(steps: &[Step], position: usize) -> bool {
 }
 
 /// Whether a step sends a password, or gets a token that later steps send.
-fn has_credentials(steps: &[Step], position: usize) -> bool {
+pub(super) fn has_credentials(steps: &[Step], position: usize) -> bool {
     let request = &steps[position].request;
     let mut has_password = false;
     if let Some(fields) = request.content.body.as_ref().and_then(Body::fields) {

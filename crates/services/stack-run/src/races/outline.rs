@@ -68,7 +68,7 @@ impl Step {
 
         RequestOutline {
             name: self.name.clone(),
-            may_write: self.writes || self.writes_logs,
+            may_write: self.writes_anything(),
             has_job: self.background.is_some(),
             is_webhook: self.webhook.is_some(),
             writes,

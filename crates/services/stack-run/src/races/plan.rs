@@ -7,7 +7,7 @@ use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::recipe::pair::{Counter, Pair, PairKind, Start};
 
-use super::facts::{Fact, shape};
+use super::facts::{Fact, FactKind, shape};
 use super::mask::Mask;
 use super::step::Step;
 use super::tables::Table;
@@ -27,7 +27,7 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
         let mut own = if step.writes {
             with_itself(system, steps, a)
         } else {
-            Vec::from_iter(step.writes_logs.then_some(PairKind::Twice))
+            Vec::from_iter(step.writes_anything().then_some(PairKind::Twice))
         };
         if (step.writes || step.nests_calls) && !step.request.is_stream {
             own.push(PairKind::Burst);
@@ -82,6 +82,15 @@ pub(crate) fn used_tables(steps: &[Step], pair: &Pair) -> BTreeSet<String> {
         footprint.touched.difference(&footprint.written).chain(consulted)
     });
     names.cloned().collect()
+}
+
+/// The tables to which one user's visit adds several rows.
+pub(crate) fn shared_tables(steps: &[Step]) -> BTreeSet<String> {
+    let mut seen = BTreeSet::new();
+    let facts = steps.iter().flat_map(|step| step.facts[0].iter().map(|fact| (step.client, fact)));
+    let rows = facts.filter(|(_, fact)| fact.subject.0 == FactKind::Inserted);
+    let further = rows.filter(|(client, fact)| !seen.insert((*client, &fact.subject.1)));
+    further.map(|(_, fact)| fact.subject.1.clone()).collect()
 }
 
 /// The steps that a pair's trials send once its users have arrived.

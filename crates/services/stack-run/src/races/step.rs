@@ -19,8 +19,10 @@ pub struct Step {
     pub webhook: Option<usize>,
     pub has_succeeded: bool,
     pub writes: bool,
-    /// Whether it writes anything at all, if only to a log or a session.
-    pub(crate) writes_logs: bool,
+    /// Whether its method says that it changes nothing.
+    pub(crate) is_read: bool,
+    /// The names of what its calls write to, or may write to in an unknown protocol.
+    pub(crate) stores: BTreeSet<String>,
     /// Whether it writes to something that `[races]` ignores.
     pub(crate) writes_ignored: bool,
     /// The tables and keys that it reads as well as writes.
@@ -102,6 +104,16 @@ impl Step {
     pub(crate) fn has_rivals(&self, system: &System) -> bool {
         let poll = self.background.as_ref().and_then(|work| work.poll.as_ref());
         poll.is_some_and(|poll| poll.hosts(system).len() > 1)
+    }
+
+    /// Whether it is meant to write, and does, if only to a log or a session.
+    pub(crate) fn writes_anything(&self) -> bool {
+        self.writes || !self.is_read && !self.footprint.written.is_empty()
+    }
+
+    pub(crate) fn reads(&self, name: &str) -> bool {
+        let Footprint { touched, written } = &self.footprint;
+        self.consulted.contains(name) || touched.contains(name) && !written.contains(name)
     }
 
     pub(crate) fn expects_rejection(&self) -> bool {

@@ -3,10 +3,11 @@
 //! A comparison only needs the rows that have changed. A small table on a server is simply read in
 //! full, with the SQL in `statements`. A large one gets the triggers in `journal`, and a machine
 //! reports the changes in its SQLite files by itself. `schema` finds the tables, and `edits` brings
-//! their limits within reach.
+//! their limits within reach. `probes` sums one up for a script.
 
 mod edits;
 pub(crate) mod journal;
+mod probes;
 pub(crate) mod schema;
 pub(crate) mod statements;
 
@@ -18,6 +19,7 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::{Dialect, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 
+use super::bookkeeping::Bookkeeping;
 use super::facts::{Fact, FactKind, Ids, Row, without};
 use super::outline::TableOutline;
 use crate::record::snapshot::words;
@@ -42,7 +44,7 @@ pub struct Table {
     /// Its name in a query, with any schema and quotes.
     pub(crate) sql: String,
     columns: Vec<Column>,
-    pub is_bookkeeping: bool,
+    pub(crate) bookkeeping: Option<Bookkeeping>,
     pub is_compared: bool,
     /// Whether it has too many rows to read or edit them all.
     pub(crate) is_large: bool,
@@ -55,6 +57,8 @@ pub struct Table {
     pub(crate) has_hidden_writes: bool,
     /// The columns that change while nobody uses the system, such as a job's last minute.
     ticking_columns: BTreeSet<String>,
+    /// Whether it gets new rows during such a time.
+    pub(crate) grows_when_idle: bool,
 }
 
 struct Column {
@@ -108,18 +112,6 @@ impl Rows {
     }
 }
 
-/// Whether a table records attempts rather than results: `audit_log` or `django_session`, but not
-/// `checkout_sessions`.
-pub fn is_bookkeeping(table: &str) -> bool {
-    const LOGINS: [&str; 7] = ["auth", "django", "http", "login", "spring", "user", "web"];
-    let mut words = words(table);
-    match words.pop().unwrap_or_default().trim_end_matches('s') {
-        "audit" | "cache" | "log" | "migration" => true,
-        "attempt" | "session" => words.last().is_none_or(|it| LOGINS.contains(&&**it)),
-        _ => false,
-    }
-}
-
 impl Table {
     /// Its own name, and `table.column` for each column.
     pub fn names(&self) -> impl Iterator<Item = String> {
@@ -150,15 +142,15 @@ impl Table {
         self.dialect == Dialect::Sqlite
     }
 
-    /// Whether it keeps track of who has logged in, or has tried to.
-    pub(crate) fn is_about_logins(&self) -> bool {
-        let name = self.name.trim_end_matches('s');
-        self.is_bookkeeping && (name.ends_with("session") || name.ends_with("attempt"))
+    pub(crate) fn has_sessions(&self) -> bool {
+        self.bookkeeping == Some(Bookkeeping::Sessions)
     }
 
-    pub(crate) fn is_log(&self) -> bool {
-        let name = self.name.trim_end_matches('s');
-        self.is_bookkeeping && (name.ends_with("log") || name.ends_with("audit"))
+    /// Whether the name of a column has words that start with these, in a row.
+    pub(crate) fn has_column(&self, stems: &[&str]) -> bool {
+        let matches =
+            |words: &[String]| words.iter().zip(stems).all(|(it, stem)| it.starts_with(stem));
+        self.columns.iter().any(|column| words(&column.name).windows(stems.len()).any(matches))
     }
 
     /// What has happened to the rows since an earlier reading.
@@ -200,6 +192,8 @@ impl Table {
     /// the setup has left, so only the numbers of a single row count.
     pub(crate) fn find_ticking_columns(&mut self, before: &Rows) {
         let Rows { added, removed } = self.rows.since(before);
+        self.grows_when_idle = added.len() > removed.len();
+
         let ([old], [new]) = (&removed[..], &added[..]) else { return };
         let (old, new) = (self.row(old), self.row(new));
         let is_same_row = self

@@ -1,5 +1,7 @@
 //! Tests the comparison on made-up trials, and the requests that trials derive.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 use splitbrain_core::Rng;
 use splitbrain_stack_model::config::{Builtin, Request, System, parse};
@@ -39,8 +41,14 @@ fn trial(statuses: [u16; 2], rows: &Value) -> Trial {
 fn references(statuses: [u16; 2], runs: &Value) -> References {
     let trials =
         runs.as_array().unwrap().iter().map(|it| (Schedule::Serial(A), trial(statuses, it)));
-    let (request, used_tables) = Default::default();
-    References { kind: PairKind::Users, request, used_tables, trials: trials.collect() }
+    let (request, used_tables, shared_tables) = Default::default();
+    References {
+        kind: PairKind::Users,
+        request,
+        used_tables,
+        shared_tables,
+        trials: trials.collect(),
+    }
 }
 
 #[test]
@@ -97,6 +105,7 @@ fn a_reload_may_log_the_loads_that_it_counts() {
             kind: PairKind::Reload,
             request: String::new(),
             used_tables: ["t".to_owned()].into(),
+            shared_tables: BTreeSet::new(),
             trials: vec![(Schedule::ONCE, once)],
         };
         references.compare(&reloaded).is_some()

@@ -13,6 +13,7 @@ use super::facts::Fact;
 use super::gaps::Gaps;
 use super::outline::Outline;
 use super::points::{self, Cut, Point, Stage};
+use super::script::Sent;
 use crate::check::race::{Harm, RACE_ERROR};
 use crate::record::Record;
 use crate::record::footprint::Footprint;
@@ -82,6 +83,9 @@ pub struct Trial {
     pub(crate) effects: BTreeMap<String, Effect>,
     /// Whether the services were too busy to wait for its background work.
     pub(crate) is_cut_short: bool,
+    /// In a confirmation, all that its users have sent, and how much of it came before the pair.
+    pub(crate) sent: Vec<Sent>,
+    pub(crate) lead_up: usize,
     pub entries: Range<usize>,
     /// Its position among all trials of the run.
     pub number: u64,
@@ -147,9 +151,10 @@ pub struct Trials {
     pub results: BTreeMap<u64, PairResult>,
     /// The fingerprints of the pairs that were skipped because their results are known.
     pub reused: BTreeSet<u64>,
-    /// How many pairs were left unfinished, and whether too many suspects were the reason.
+    /// How many pairs were left unfinished, and whether suspects or time were the reason.
     pub unfinished: u64,
     pub has_many_suspects: bool,
+    pub is_out_of_time: bool,
     /// The writes with a double click, and whether a trial other than a reference has sent each.
     pub tried: BTreeMap<String, bool>,
     /// Whether each service has ever worked on one request while another was held.
@@ -262,6 +267,7 @@ impl Trials {
         self.uncompared.extend(shard.uncompared);
         self.broke_off.extend(shard.broke_off);
         self.has_many_suspects |= shard.has_many_suspects;
+        self.is_out_of_time |= shard.is_out_of_time;
         self.is_empty_part |= shard.is_empty_part;
         self.has_started |= shard.has_started;
         self.is_inconclusive |= shard.is_inconclusive;

@@ -38,6 +38,7 @@ pub struct Environment<'a> {
     /// Called for each injected fault, to show progress.
     pub on_fault: &'a dyn Fn(),
     pub on_trials: &'a dyn Fn(TrialNews),
+    pub time_used: &'a dyn Fn() -> u128,
 }
 
 /// How a run differs from an ordinary one. The shrinker uses the shortcuts.

@@ -11,6 +11,11 @@ pub trait Monitor {
 
     /// The run waits for this to return. That takes no simulated time.
     fn on_trials(&self, _news: TrialNews) {}
+
+    /// How much of their share of a time limit the race trials have used, in percent.
+    fn time_used(&self) -> u128 {
+        0
+    }
 }
 
 impl<F: Fn() -> bool> Monitor for F {

@@ -11,16 +11,16 @@ pub(super) mod settings;
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, IsTerminal};
+use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_core::Fingerprint;
 use splitbrain_machine::inputs::FileInput;
 use splitbrain_machine::{SYSCALL_LOG, folders, wire};
 use splitbrain_stack_model::config::{Installed, System};
-use splitbrain_term::CLEAR_LINE;
 use splitbrain_term::text::shown;
 
 use crate::backend::{DiskCache, Disks, Observations, own_version};
@@ -31,6 +31,8 @@ pub(crate) use settings::Stage;
 
 /// The file that holds an entry's [`Receipt`], next to the directories that the stage produced.
 const RECEIPT: &str = "receipt";
+/// A stage that is quicker than this is simply repeated.
+const COSTLY: Duration = Duration::from_secs(4);
 const MESSAGE_COLUMNS_MAX: usize = 300;
 
 /// The cache entry for one stage of a system's setup.
@@ -42,6 +44,7 @@ pub(crate) struct SetupCache<'a> {
     settings: Settings,
     /// The files that splitbrain itself copies to the machines, as they were before the stage.
     copied: Vec<FileInput>,
+    opened: Instant,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -51,6 +54,8 @@ struct Receipt {
     /// The files of Python bytecode that have the modification time of their source.
     bytecode: Vec<PathBuf>,
     result: SetupResult,
+    /// The real time that the stage took.
+    cost: Duration,
 }
 
 /// What a stage's result depends on.
@@ -78,7 +83,7 @@ impl<'a> SetupCache<'a> {
             .flat_map(|id| files::copied_for(&system.programs[*id]))
             .chain(files::copied_to_stores(system))
             .collect();
-        Some(Self { system, stage, storage, key, settings, copied })
+        Some(Self { system, stage, storage, key, settings, copied, opened: Instant::now() })
     }
 
     /// Fills `disks` if the entry is still valid. Returns its result and its inputs.
@@ -95,13 +100,32 @@ impl<'a> SetupCache<'a> {
                 return Ok(None);
             }
         };
-        for name in subdirectories(&staging)? {
-            _ = fs::remove_dir_all(disks.directory.join(&name));
-            fs::rename(staging.join(&name), disks.directory.join(name))?;
-        }
+        move_into(&staging, disks)?;
         bytecode::refresh(&disks.bytecode(), &receipt.bytecode)?;
         receipt.result.redact(&self.system.secrets);
         Ok(Some((std::mem::take(&mut receipt.result), receipt.into_inputs())))
+    }
+
+    /// The result of a costly stage, if only some of its files have changed since. Programs
+    /// compile those again, because the bytecode is left as it was.
+    pub(crate) fn restore_outdated(&self, disks: &Disks) -> Option<SetupResult> {
+        let mut receipt = read_receipt(&self.storage.path(self.key))?;
+        let has_same_settings =
+            self.settings.used_with(&receipt.inputs).change_since(&receipt.settings).is_none();
+        let is_worthwhile = receipt.cost >= COSTLY
+            && has_same_settings
+            && files::change(self.system, &receipt.inputs).is_some();
+
+        (is_worthwhile && self.restore_unchecked(disks)).then(|| {
+            receipt.result.redact(&self.system.secrets);
+            receipt.result
+        })
+    }
+
+    /// Returns whether there was an entry.
+    pub(crate) fn restore_unchecked(&self, disks: &Disks) -> bool {
+        let Ok(staging) = private_directory(disks).map(|it| it.join("entry")) else { return false };
+        self.storage.restore(self.key, &staging) && move_into(&staging, disks).is_ok()
     }
 
     /// Keeps the result of a stage that has just run. Returns its inputs, unless
@@ -121,7 +145,8 @@ impl<'a> SetupCache<'a> {
         }
         let settings = self.settings.used_with(&inputs);
         let bytecode = bytecode::current_files(&disks.bytecode());
-        let receipt = Receipt { settings, inputs, bytecode, result: result.clone() };
+        let (result, cost) = (result.clone(), self.opened.elapsed());
+        let receipt = Receipt { settings, inputs, bytecode, result, cost };
         // The cache only saves time, so a failure to write it must not fail the test.
         if receipt.inputs.is_empty() {
             self.storage.remove(self.key);
@@ -156,8 +181,7 @@ impl<'a> SetupCache<'a> {
     /// The warm-up is short, and repeats after most edits, so it is not worth a message.
     fn explain(&self, message: &str) {
         if !matches!(self.stage, Stage::WarmUp { .. }) {
-            let clear_status = if io::stderr().is_terminal() { CLEAR_LINE } else { "" };
-            _ = write_err(&format!("{clear_status}{}\n", shown(message, MESSAGE_COLUMNS_MAX)));
+            _ = write_err(&format!("{}\n", shown(message, MESSAGE_COLUMNS_MAX)));
         }
     }
 }
@@ -167,6 +191,18 @@ impl Receipt {
         let hash = Fingerprint::of(&(&self.settings, &self.inputs)).0;
         StageInputs { hash, files: self.inputs }
     }
+}
+
+fn read_receipt(entry: &Path) -> Option<Receipt> {
+    wire::read(&mut io::BufReader::new(File::open(entry.join(RECEIPT)).ok()?)).ok()
+}
+
+fn move_into(staging: &Path, disks: &Disks) -> io::Result<()> {
+    for name in subdirectories(staging)? {
+        _ = fs::remove_dir_all(disks.directory.join(&name));
+        fs::rename(staging.join(&name), disks.directory.join(name))?;
+    }
+    Ok(())
 }
 
 fn private_directory(disks: &Disks) -> io::Result<PathBuf> {

@@ -21,6 +21,7 @@ use splitbrain_stack_model::config;
 use splitbrain_stack_run::output::{write_err, write_json_out, write_out};
 use splitbrain_term::text::shown;
 
+use crate::commands::progress::Heartbeat;
 use crate::commands::regressions;
 use crate::replay::saved_run::SavedRun;
 use crate::report::{self, RECIPE, STORY};
@@ -89,8 +90,14 @@ pub fn replay(run: &Path, options: &ReplayOptions<'_>, stop: &AtomicBool) -> Res
     let session = Session::here(options.json);
     let replay = Replay { saved: &saved, rows: options.rows, session, stop, begin: Instant::now() };
     match &options.action {
-        ReplayAction::Test => replay
-            .with_runner(&saved.system()?, |runner, setup| replay.retest(runner, setup, &|| false)),
+        ReplayAction::Test => {
+            let heartbeat = Heartbeat::since(replay.begin, "getting the programs ready");
+            let system = saved.system()?;
+            drop(heartbeat);
+
+            replay.preview(&system)?;
+            replay.with_runner(&system, |runner, setup| replay.retest(runner, setup, &|| false))
+        }
         ReplayAction::Pause { step, command } => debug::pause(&replay, *step, command),
         ReplayAction::Debug => debug::stop_at_breakpoints(&Replay { rows: 0, ..replay }),
         ReplayAction::Keep { name } => keep::keep(&replay, name),

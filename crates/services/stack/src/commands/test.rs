@@ -1,9 +1,9 @@
 //! The commands for a `system.toml`: `sim` and `chaos`.
 
+use std::cell::OnceCell;
 use std::path::PathBuf;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use serde_json::json;
@@ -13,7 +13,6 @@ use splitbrain_search::{Session, runs};
 use splitbrain_stack_model::config::{self, System};
 use splitbrain_stack_model::recipe::fault::{Fault, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
-use splitbrain_stack_model::recipe::pair::RaceRun;
 use splitbrain_stack_run::output::{write_err, write_json_out};
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::{Halt, Mode, Monitor, RunResult, SetupResult, TrialNews};
@@ -28,19 +27,33 @@ use crate::options::{Clock, Options};
 use crate::pipeline::Pipeline;
 use crate::report::{self, Junit, Summary, Verdict, run_number};
 
-/// Also cancels a run at a deadline.
-struct WithDeadline<'a> {
+/// Gives a shard of the race trials its share of the time that they have left.
+struct TimedShard<'a> {
     monitor: &'a dyn Monitor,
-    deadline: Option<Instant>,
+    position: usize,
+    threads: usize,
+    deadline: Instant,
+    /// When it had its plan, and how long it may take from then on.
+    share: OnceCell<(Instant, Duration)>,
 }
 
-impl Monitor for WithDeadline<'_> {
+impl Monitor for TimedShard<'_> {
     fn is_cancelled(&self) -> bool {
-        self.monitor.is_cancelled() || self.deadline.is_some_and(|end| Instant::now() >= end)
+        self.monitor.is_cancelled()
     }
 
     fn on_trials(&self, news: TrialNews) {
+        if let TrialNews::Planned(shards) = &news {
+            let turns = shards.len().saturating_sub(self.position).div_ceil(self.threads.max(1));
+            let left = self.deadline.saturating_duration_since(Instant::now());
+            _ = self.share.set((Instant::now(), left / u32::try_from(turns).unwrap_or(1).max(1)));
+        }
         self.monitor.on_trials(news);
+    }
+
+    fn time_used(&self) -> u128 {
+        let Some((begin, share)) = self.share.get() else { return 0 };
+        (100 * begin.elapsed().as_millis()).checked_div(share.as_millis()).unwrap_or(100)
     }
 }
 
@@ -70,16 +83,17 @@ pub fn with_junit(options: &Options, test: impl FnOnce() -> Result<u8>) -> Resul
 
 fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     let (begin, session) = (Instant::now(), Session::here(options.json));
-    let mut system = config::read(&options.file)?;
+    let status = StatusLine::new(options, session.progress);
+    status.set("getting the programs ready");
+    let mut system = status.during(&0.into(), || config::read(&options.file))?;
     system.longest_fault *= u64::from(options.stretch);
     system.recovery =
         options.recovery.map_or(Ok(system.recovery), |it| it.as_nanos().try_into())?;
     let fixed = options.fixed_faults(&system)?;
     let suite = Suite::load(&system, options)?;
     let (mut runner, mut setup_logs) = (new_runner(&system, options, stop)?, LogFiles::new());
-    let status = StatusLine::new(options, session.progress);
     let early = EarlyReports::new(&system, &session, &status);
-    status.set("  running the setup");
+    status.set("running the setup");
     let setup = status.during(&0.into(), || runner.set_up());
     let verdict = setup.and_then(|setup| {
         setup_logs.clone_from(&setup.logs);
@@ -87,18 +101,19 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             runner.watch_files();
         }
         let before = Instant::now();
-        let progress = &|names: &str| status.set(&format!("  running regression tests: {names}"));
+        let progress = &|names: &str| status.set(&format!("running regression tests: {names}"));
         let regressions =
             status.during(&0.into(), || suite.run(&runner, &setup, options.threads, progress))?;
         // The time limit and the progress are about the search.
-        let begin = begin + before.elapsed();
+        let begin =
+            if options.budget.is_default { Instant::now() } else { begin + before.elapsed() };
+        status.set_deadline(options.time_limit().map(|limit| begin + limit));
         runner.faults.store(0, Relaxed);
-        let races_begin = OnceLock::new();
         let pipeline = Pipeline {
             system: &system,
             options,
             execute: &|recipe, mode, monitor| {
-                execute(&runner, options, &races_begin, recipe, mode, monitor)
+                execute(&runner, options, begin, recipe, mode, monitor)
             },
             clock: &|| {
                 if stop.load(Relaxed) { Clock::Interrupted } else { options.clock(begin.elapsed()) }
@@ -109,14 +124,13 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             },
         };
         regressions.followed_by(options.keep_going, || {
-            status.set("  running once without faults");
+            status.set("running once without faults");
             status.during(&runner.faults, || match options.only_changes {
                 true => test_changes(&pipeline, &runner, &fixed, &setup, &status),
                 false => pipeline.test(fixed, &setup),
             })
         })
     });
-    status.set("");
     let verdict = verdict.or_else(|halt| halted(halt, &system, &session));
     let mut verdict = verdict.or_else(|error| unless_simulation_differs(error, &system))?;
     (verdict.time, verdict.is_brief) = (begin.elapsed(), !options.is_verbose);
@@ -134,15 +148,19 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
 fn execute(
     runner: &Runner<'_>,
     options: &Options,
-    races_begin: &OnceLock<Instant>,
+    begin: Instant,
     recipe: &Recipe,
     mode: Mode,
     monitor: &dyn Monitor,
 ) -> Result<RunResult, Halt> {
-    let limit = options.time_for_races().filter(|_| recipe.races == RaceRun::AllPairs);
-    let deadline = limit.map(|limit| *races_begin.get_or_init(Instant::now) + limit);
     let observers = if options.observes { Observers::ALL } else { recipe.observers };
-    runner.run(&Recipe { observers, ..recipe.clone() }, mode, &WithDeadline { monitor, deadline })
+    let recipe = Recipe { observers, ..recipe.clone() };
+    let (Some(position), Some(limit)) = (recipe.selection.shard, options.time_for_races()) else {
+        return runner.run(&recipe, mode, monitor);
+    };
+
+    let (threads, deadline, share) = (options.threads, begin + limit, OnceCell::new());
+    runner.run(&recipe, mode, &TimedShard { monitor, position, threads, deadline, share })
 }
 
 /// Tests what has changed since the last such test, and keeps the results for the next one.
@@ -168,7 +186,7 @@ fn test_changes<'s>(
         verdict.warnings.push(("remark", format!("reused {}", verdict.reused.describe())));
     }
     if (pipeline.clock)() != Clock::Interrupted {
-        status.set("  saving the results for the next --changed");
+        status.set("saving the results for the next --changed");
         if let Err(why) = changes.save(runner) {
             verdict
                 .warnings

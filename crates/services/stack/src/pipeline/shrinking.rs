@@ -8,6 +8,7 @@ use splitbrain_stack_run::run::{Mode, RunResult};
 use super::{Pipeline, Progress};
 use crate::evidence::experiments::explain_failures;
 use crate::evidence::experiments::observe::{self, FALLBACKS};
+use crate::options::Clock;
 use crate::search::{fails_alike, shrink};
 
 impl Pipeline<'_, '_> {
@@ -25,7 +26,8 @@ impl Pipeline<'_, '_> {
         let mut runs = 0;
         let mut attempt = |recipe: &Recipe, is_quick| {
             runs += 1;
-            (runs <= self.options.shrink).then(|| {
+            let is_late = self.options.budget.is_default && (self.clock)() == Clock::Expired;
+            (runs <= self.options.shrink && !is_late).then(|| {
                 (self.progress)(Progress::Shrinking(failure.id(), runs));
                 run(recipe, is_quick).ok()
             })?

@@ -32,7 +32,7 @@ impl<'s> Pipeline<'_, 's> {
             let text = "after the last run, so suggested checks may be missing";
             verdict.warnings.push((Verdict::INTERRUPTED, text.into()));
         } else if was_stopped.get() {
-            verdict.not_tested.push("checks to suggest, because --for ran out".into());
+            verdict.not_tested.push("checks to suggest, because the time ran out".into());
         }
     }
 }

@@ -220,6 +220,7 @@ impl Pipeline<'_, '_> {
         let pairs_left = (!pairs_left.is_empty()).then(|| pairs_left.values().sum());
         (self.progress)(Progress::Races {
             pairs_left,
+            trials: reports.trials,
             unconfirmed: *unconfirmed,
             confirmed: *confirmed,
         });
@@ -253,7 +254,7 @@ impl Reports {
 
 impl<'env> Context<'env> {
     fn explore(self, shard: usize, jobs: &Jobs<'env>) {
-        jobs.submit(Priority::Trials, move |jobs| {
+        jobs.submit(Priority::of_shard(shard), move |jobs| {
             let known = BTreeSet::clone(&self.known);
             let skips_bursts = !self.options.has_bursts();
             let selection =

@@ -22,11 +22,12 @@ use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_model::time::duration;
 use splitbrain_stack_run::check::Failure;
-use splitbrain_stack_run::check::race::Contrast;
+use splitbrain_stack_run::races::script::FILE as SCRIPT_FILE;
 use splitbrain_stack_run::run::RunResult;
-use splitbrain_term::text::{shown, wrapped};
+use splitbrain_term::text::wrapped;
 
-use super::code::Code;
+use super::code::{Code, KEY_ROWS};
+use super::contrast;
 use super::layout::lines;
 use super::operations;
 use super::power_cuts::PowerCuts;
@@ -41,7 +42,8 @@ pub(super) const FILE: &str = "bug-report.md";
 pub(super) const LOG_ROWS: usize = 150;
 
 const ROWS: usize = 24;
-const CODE_LINES: u32 = 13;
+const CODE_LINES: u32 = 5;
+const DIFFERENCES_MAX: usize = 2;
 const LOSS_LINES: usize = 40;
 const COLUMNS: usize = 120;
 const RECIPE_LANGUAGE: &str = "json splitbrain-recipe";
@@ -63,27 +65,33 @@ pub(super) fn render(
     listing: &str,
 ) -> Option<String> {
     let (system, (result, failure)) = (verdict.system, verdict.failure()?);
-    let rows = key_events(&Formatter::new(system, result), failure);
+    let formatter = Formatter::new(system, result);
     let config = read_text(&system.file).unwrap_or_default();
     let mut report = Report { system, result, failure, rows: Vec::new(), config };
-    for mut row in rows {
-        (row.text, row.response) = (report.redact(&row.text), report.redact(&row.response));
-        report.rows.push(row);
-    }
+    report.rows = report.redact_rows(key_events(&formatter, failure, ROWS));
+    let brief = report.redact_rows(key_events(&formatter, failure, KEY_ROWS));
+
+    let versions = system.versions.get_or_init(|| Versions::find(system).markdown());
+    let script = report.script().map(|text| block("python", &text));
+    let folded = [
+        (SCRIPT_FILE, script.unwrap_or_default()),
+        ("Test configuration", report.configuration()),
+        ("More events, with a diagram", report.more_events()),
+        ("Event log", block("text", &report.redact(listing))),
+    ];
+    let folded = folded.iter().filter(|(_, body)| !body.is_empty());
+    let folded = String::from_iter(folded.map(|(summary, body)| details(summary, body)));
+
     let sections = [
-        ("Summary", report.summary(verdict) + &report.context()),
+        ("Summary", report.summary()),
         ("Expected behaviour", report.expected()),
-        (
-            "Timeline",
-            report.timeline() + &details("Event log", &block("text", &report.redact(listing))),
-        ),
-        ("Lost changes", report.losses()),
+        ("Timeline", events(&brief)),
         ("Code", report.code()),
-        ("Versions", system.versions.get_or_init(|| Versions::find(system).markdown()).clone()),
-        (
-            "How to reproduce",
-            report.steps() + &recipe.map_or_else(String::new, |it| report.replay(it)),
-        ),
+        ("How to reproduce", report.steps()),
+        ("Details", origin(verdict) + &report.context() + &folded),
+        ("Lost changes", report.losses()),
+        ("Versions", versions.clone()),
+        ("Replay", recipe.map_or_else(String::new, |it| report.replay(it))),
     ];
     let mut text = String::new();
     for (heading, body) in sections.iter().filter(|(_, body)| !body.is_empty()) {
@@ -93,11 +101,32 @@ pub(super) fn render(
     Some(text)
 }
 
+fn origin(verdict: &Verdict<'_>) -> String {
+    let environment = match verdict.is_real {
+        true => "in real time, connected through a proxy",
+        false => "with a simulated clock, network and disk",
+    };
+    let repeat = if verdict.differs { " A second run behaved differently." } else { "" };
+
+    format!(
+        "The test tool, splitbrain {}, ran the unmodified programs {environment}.{repeat} It \
+         generated this report, and replaced the secrets that it recognized with `***`. In a \
+         timeline, `→` is a request, `←` or `⇒` is its response, and `✗` marks a fault, exit or \
+         recovery.\n\n",
+        env!("CARGO_PKG_VERSION"),
+    )
+}
+
+fn events(rows: &[Row]) -> String {
+    let lines = Vec::from_iter(lines(rows, COLUMNS).into_iter().map(|(_, line)| line));
+    if lines.is_empty() { String::new() } else { block("text", &lines.join("\n")) }
+}
+
 /// The usual timeline, plus the first request that failed. In a library, the cause is often the
 /// cleanup after that request, even if the finding is about a later one.
-fn key_events(formatter: &Formatter<'_>, failure: &Failure) -> Vec<Row> {
+fn key_events(formatter: &Formatter<'_>, failure: &Failure, most: usize) -> Vec<Row> {
     const FAILED_CALLS_MAX: usize = 4;
-    let (mut rows, calls) = (timeline(formatter, failure, ROWS), &formatter.result.record.calls);
+    let (mut rows, calls) = (timeline(formatter, failure, most), &formatter.result.record.calls);
     // Requests are expected to fail while a cluster has an outage.
     if formatter.cluster.as_ref().is_some_and(|it| it.incident.outage.is_some()) {
         return rows;
@@ -151,23 +180,23 @@ pub(crate) fn embedded_recipe(report: &str) -> Option<&str> {
 }
 
 impl Report<'_> {
-    fn summary(&self, verdict: &Verdict<'_>) -> String {
+    fn summary(&self) -> String {
         let Failure { finding, notes, .. } = self.failure;
         let message = format!("{}: {}", finding.id, finding.sentence);
         let paragraphs = [message].into_iter().chain(notes.iter().map(|it| format!("note: {it}")));
         let lines = Vec::from_iter(paragraphs.flat_map(|it| wrapped(&self.redact(&it), 100, 12)));
-        let environment = match verdict.is_real {
-            true => "in real time, connected through a proxy",
-            false => "with a simulated clock, network and disk",
-        };
-        let repeat = if verdict.differs { " A second run behaved differently." } else { "" };
-        format!(
-            "A fault-injection test failed:\n\n{}The test tool, splitbrain {}, ran the unmodified \
-             programs {environment}.{repeat} It generated this report, and replaced the secrets that it \
-             recognized with `***`.\n\n",
-            block("text", &lines.join("\n")),
-            env!("CARGO_PKG_VERSION"),
-        )
+        block("text", &lines.join("\n"))
+    }
+
+    fn script(&self) -> Option<String> {
+        self.failure.race.as_ref()?.script.clone()
+    }
+
+    fn redact_rows(&self, mut rows: Vec<Row>) -> Vec<Row> {
+        for row in &mut rows {
+            (row.text, row.response) = (self.redact(&row.text), self.redact(&row.response));
+        }
+        rows
     }
 
     fn context(&self) -> String {
@@ -193,10 +222,10 @@ impl Report<'_> {
 
     fn expected(&self) -> String {
         if let Some(race) = self.failure.race.as_ref().filter(|_| self.failure.check.is_none()) {
-            let lines = race.differences.iter().flat_map(Contrast::lines);
-            let lines = Vec::from_iter(
-                lines.map(|(label, text)| format!("{label:<12}{}", shown(&text, 400))),
-            );
+            let shown = race.differences.iter().take(DIFFERENCES_MAX);
+            let sides = shown.flat_map(|it| contrast::lines(it, COLUMNS - 12));
+            let lines =
+                Vec::from_iter(sides.map(|(label, it)| format!("{label:<12}{}", it.join(" "))));
             return format!(
                 "The result should be the same as {}. The likely pattern is {}. To fix it, {}.\n\n{}",
                 match self.trial_kind() {
@@ -268,17 +297,13 @@ impl Report<'_> {
         }
     }
 
-    fn timeline(&self) -> String {
+    fn more_events(&self) -> String {
         if self.rows.is_empty() {
             return String::new();
         }
-        let lines = Vec::from_iter(lines(&self.rows, COLUMNS).into_iter().map(|it| it.1));
-        format!(
-            "These are the most relevant events. `→` is a request, `←` or `⇒` is its response, and `✗` \
-             marks a fault, exit or recovery.\n\n{}{}",
-            block("text", &lines.join("\n")),
-            block("mermaid", &diagram::mermaid(self.system, &self.result.record, &self.rows)),
-        )
+
+        let diagram = diagram::mermaid(self.system, &self.result.record, &self.rows);
+        events(&self.rows) + &block("mermaid", &diagram)
     }
 
     fn losses(&self) -> String {
@@ -304,13 +329,24 @@ impl Report<'_> {
         }
     }
 
-    fn steps(&self) -> String {
+    fn configuration(&self) -> String {
         let config = config::redacted(&self.config, &self.result.record.secrets);
-        let mut text = format!(
-            "Start the servers and clients listed in the test's configuration. A server's name in \
-             braces stands for its address.\n\n{}",
+        format!(
+            "A server's name in braces stands for its address.\n\n{}",
             block("toml", &self.without_paths(config)),
-        );
+        )
+    }
+
+    fn steps(&self) -> String {
+        if self.script().is_some() {
+            return format!(
+                "Start the application with test data, save the script below, and run `python3 \
+                 {SCRIPT_FILE} URL`. It sends the two requests at once, and says how often that \
+                 shows the race.\n\n"
+            );
+        }
+
+        let mut text = "Start the servers and clients in the test configuration below. ".to_owned();
         if self.failure.race.is_some() {
             text += match self.trial_kind() {
                 Some(PairKind::Retry) => {
@@ -351,7 +387,7 @@ impl Report<'_> {
         let file = recipe.file.file_name().unwrap_or_default();
         let json = portable_recipe(recipe, &self.result.record.secrets);
         format!(
-            "To replay the run with splitbrain instead, save this report next to {} and the test's \
+            "To replay the run with splitbrain, save this report next to {} and the test's \
              programs, and run `splitbrain replay {FILE}` there.\n\n{}",
             span(&file.to_string_lossy()),
             details("Replay data", &block(RECIPE_LANGUAGE, &json.to_string())),
@@ -397,7 +433,7 @@ mod tests {
         let deploy = Fault::new(FaultKind::Deploy, Trigger::AtMs(300), FaultTarget::Deploy);
         let result = &execute(system, script, &recipe(vec![deploy])).ok().unwrap();
         let failure = result.failure.as_ref().unwrap();
-        let rows = key_events(&Formatter::new(system, result), failure);
+        let rows = key_events(&Formatter::new(system, result), failure, ROWS);
         let migration = rows.iter().find(|it| it.kind == RowKind::Deploy).unwrap().text.clone();
         let config = String::new();
         let steps = Report { system, result, failure, rows, config }.steps();

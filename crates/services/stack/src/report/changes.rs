@@ -13,7 +13,7 @@ const ROWS_MAX: usize = 12;
 pub(super) fn summary(changes: &[RowChange], finding: &str) -> String {
     let mut changes = Vec::from_iter(changes);
     changes.shared_sort_by_key(|it| (!finding.contains(&it.table), it.kind != ChangeKind::Update));
-    changes.shared_sort_by_key(|row| row.columns.iter().all(|it| it.old == it.new));
+    changes.shared_sort_by_key(|row| row.columns.iter().all(|it| it.old == it.new || is_time(it)));
     let more = (changes.len() > ROWS_MAX).then(|| "…".into());
     Vec::from_iter(changes.into_iter().take(ROWS_MAX).map(describe).chain(more)).join("; ")
 }
@@ -23,6 +23,7 @@ fn describe(change: &RowChange) -> String {
     let value = |it: Option<&String>| it.map_or("?".into(), |it| shown(it, VALUE_MAX));
     let values = |is_key| {
         let columns = change.columns.iter().filter(|it| it.is_key == is_key);
+        let columns = columns.filter(|it| is_key || !is_time(it));
         Vec::from_iter(columns.map(|it| value(it.old.as_ref().or(it.new.as_ref())))).join(", ")
     };
     let within = |open, text: String, close| {
@@ -42,12 +43,25 @@ fn describe(change: &RowChange) -> String {
         ChangeKind::Update => {
             let is_changed =
                 |it: &&ColumnChange| !it.is_key || it.old.is_some() && it.old != it.new;
-            match Vec::from_iter(change.columns.iter().filter(is_changed).map(update)).join(", ") {
+            let mut columns = Vec::from_iter(change.columns.iter().filter(is_changed));
+            if columns.iter().any(|column| !is_time(column)) {
+                columns.retain(|column| !is_time(column));
+            }
+
+            match Vec::from_iter(columns.into_iter().map(update)).join(", ") {
                 columns if columns.is_empty() => format!("{row} gets the same values again"),
                 columns => format!("{row}.{columns}"),
             }
         }
     }
+}
+
+/// Whether a column holds a moment that a clock has measured, as `updated_at` does.
+fn is_time(column: &ColumnChange) -> bool {
+    let value = column.new.as_ref().or(column.old.as_ref());
+    let shape =
+        value.map(|text| text.trim_matches('\'').replace(|it: char| it.is_ascii_digit(), "0"));
+    shape.is_some_and(|shape| shape.starts_with("0000-00-00") && shape.contains(":00:00."))
 }
 
 /// Skips most of a long start that both values share.

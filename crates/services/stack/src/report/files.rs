@@ -17,6 +17,7 @@ use splitbrain_stack_run::check::race::Contrast;
 use splitbrain_stack_run::output::{
     create_directory, make_private, write_err, write_file, write_json, write_json_text,
 };
+use splitbrain_stack_run::races::script;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::RunResult;
 use splitbrain_term::text::wrapped;
@@ -110,6 +111,9 @@ pub fn save(directory: &Path, verdict: &Verdict<'_>, result: &RunResult) -> io::
     let log = listing(system, result, bug_report::LOG_ROWS, None);
     if let Some(report) = bug_report::render(verdict, recipe.as_ref(), &log) {
         write_file(&directory.join(bug_report::FILE), &report)?;
+    }
+    if let Some(text) = result.failure.as_ref().and_then(|it| it.race.as_ref()?.script.as_ref()) {
+        write_file(&directory.join(script::FILE), text)?;
     }
     if let Some(recipe) = recipe {
         write_json(&directory.join(RECIPE), &recipe)?;

@@ -11,9 +11,12 @@ use super::power_cuts::PowerCuts;
 use super::rows::Formatter;
 use super::screen::{run_number, timeline_lines};
 use super::timeline::timeline;
-use super::verdict::Verdict;
+use super::verdict::{Size, Verdict};
 use super::{next, operations};
 use crate::evidence::acceptance::Acceptance;
+
+const EXCERPT_LINES: u32 = 7;
+const EXCERPT_COLUMNS: usize = 200;
 
 impl Verdict<'_> {
     /// Where the failure is in the user's code, and the calls of its timeline.
@@ -32,14 +35,34 @@ impl Verdict<'_> {
         });
         let mut json = Code::new(&formatter, failure).json();
         json["calls"] = calls.collect();
+        json["excerpt"] =
+            Code::new(&formatter, failure).lines(EXCERPT_LINES, EXCERPT_COLUMNS).into();
         Some(json)
     }
 
     /// The commands that the text suggests. `run` is the directory of the saved run.
     pub(crate) fn next_json(&self, run: Option<&Path>) -> Value {
         let run = run.and_then(run_number);
-        let steps = self.failure().map(|(_, failure)| next::steps(self, failure, run));
-        json!(steps.unwrap_or_default())
+        let Some((_, failure)) = self.failure() else {
+            return json!(Vec::from_iter(run.map(next::listing)));
+        };
+
+        let mut steps = next::steps(self, failure, run);
+        steps.extend(run.iter().flat_map(|run| next::further_steps(self, failure, run)));
+        json!(steps)
+    }
+
+    /// With `--keep-going`, the reports that follow the first.
+    fn others_json(&self) -> Vec<Value> {
+        let others = self.others.iter().flatten().zip(self.findings.unaccepted().skip(1));
+        let others = others.map(|(verdict, group)| {
+            let mut json = verdict.json();
+            json["story"] = timeline_lines(verdict).into();
+            json["run"] = group.run.as_ref().map(|path| path.display().to_string()).into();
+            json["next"] = verdict.next_json(group.run.as_deref());
+            json
+        });
+        others.collect()
     }
 
     fn races_json(&self) -> Vec<Value> {
@@ -56,6 +79,7 @@ impl Verdict<'_> {
                 "data": Acceptance::new(self.system, result, failure).data,
                 "pattern": race.pattern.name,
                 "fix": race.pattern.fix,
+                "notes": failure.notes,
                 "story": timeline_lines(verdict),
                 "next": verdict.next_json(run.as_deref()),
                 "differences": race.differences,
@@ -111,6 +135,11 @@ impl Verdict<'_> {
             "reused": self.reused,
             "remarks": ([&self.rows[..], &self.warnings].concat()),
             "notes": failure.map_or(&[][..], |it| &it.1.notes),
+            "others": self.others_json(),
+            "size": failure.map(|(result, _)| Size::of(self.system, result)),
+            "size_before_shrinking": self.original_size,
+            "needs_stalls": failure.map(|(result, _)| result.recipe.stalls),
+            "second_run_differed": self.differs,
             "runs": self.runs,
             "suggestions": self.suggestions,
             "not_tested": self.not_tested,

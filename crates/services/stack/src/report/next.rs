@@ -18,6 +18,25 @@ impl Step {
     }
 }
 
+pub(super) fn listing(run: &str) -> Step {
+    Step::new(&format!("replay {run}"), "list all calls and logs")
+}
+
+/// The commands that a screen has no room for, or only mentions.
+pub(super) fn further_steps(verdict: &Verdict<'_>, failure: &Failure, run: &str) -> Vec<Step> {
+    let mut steps = Vec::new();
+    if failure.race.as_ref().is_some_and(|race| race.script.is_some()) {
+        let arguments = format!("convert {run} --to python");
+        steps.push(Step::new(&arguments, "print a script that shows it without splitbrain"));
+    }
+
+    steps.push(Step::new(&format!("convert {run} --to markdown"), "print a bug report"));
+    if !verdict.is_real {
+        steps.push(Step::new(&format!("replay {run} --accept REASON"), "allow this finding"));
+    }
+    steps
+}
+
 /// `run` is the number of the saved run.
 pub(super) fn steps(verdict: &Verdict<'_>, failure: &Failure, run: Option<&str>) -> Vec<Step> {
     let mut steps = Vec::new();

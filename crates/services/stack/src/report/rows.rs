@@ -18,7 +18,7 @@ use splitbrain_stack_run::run::RunResult;
 use splitbrain_term::text::{shown, width};
 
 use super::cluster::ClusterReport;
-use super::shorten::{shortened, shortened_fault};
+use super::shorten::{Context, shortened, shortened_fault, telling_values};
 use super::{changes, connections};
 use crate::report::source::Sources;
 
@@ -56,6 +56,8 @@ pub(super) struct Row {
     pub(super) transaction: Option<String>,
     /// For a statement, the request that issued it.
     request: Option<CallId>,
+    /// The columns that the finding is about.
+    columns: Vec<String>,
     times: u64,
 }
 
@@ -265,6 +267,7 @@ impl<'a> Formatter<'a> {
             label: None,
             transaction: None,
             request: None,
+            columns: self.race().iter().flat_map(|race| &race.columns).cloned().collect(),
             times: 1,
         }
     }
@@ -488,12 +491,17 @@ impl Row {
         let is_routine = self.response.eq_ignore_ascii_case("ok") && !self.is_evidence;
         let is_needless = is_routine || self.response.is_empty();
         let spare = columns.saturating_sub(width(&self.text) + times.len() + 3);
+        let room = spare.max(columns / 4);
         let response = match is_needless {
             true => times,
-            false => format!(" ⇒ {}{times}", shown(&self.response, spare.max(columns / 4))),
+            false if width(&self.response) <= room => {
+                format!(" ⇒ {}{times}", shown(&self.response, room))
+            }
+            false => format!(" ⇒ {}{times}", shown(&telling_values(&self.response), room)),
         };
         let others = Vec::from_iter(neighbors.iter().map(|row| row.text.as_str()));
-        (shortened(&self.text, &others, columns.saturating_sub(width(&response))), response)
+        let context = Context { others, columns: &self.columns };
+        (shortened(&self.text, &context, columns.saturating_sub(width(&response))), response)
     }
 }
 
@@ -519,6 +527,7 @@ mod tests {
             label: None,
             transaction: None,
             request: None,
+            columns: Vec::new(),
             times: 2,
         };
         assert_eq!(row.words(&[], 80), format!("{lead}POST /charge (2 times)"));

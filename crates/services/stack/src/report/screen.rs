@@ -228,8 +228,7 @@ impl<'a> Screen<'a> {
             let formatter = Formatter::new(self.verdict.system, result);
             all.extend(self.code(&Code::of_hang(&formatter).lines(1, self.columns - 2)));
         }
-        let step = |run| Step::new(&format!("replay {run}"), "list all calls and logs");
-        let replay = self.run.map(|run| self.command(&step(run)));
+        let replay = self.run.map(|run| self.command(&next::listing(run)));
         let room = self.is_brief.then(|| LINES.saturating_sub(1 + all.len() + replay.iter().len()));
         let overview = Overview::new(self.verdict, undecided.is_empty(), self.columns - 2 - LABEL);
         for (label, lines, tone) in overview.fit(room) {
@@ -289,7 +288,7 @@ impl<'a> Screen<'a> {
         all
     }
 
-    /// The lines of a timeline that has at least `least` rows. A row may take several lines.
+    /// The lines of a timeline that may take `least` lines even if there is no room for them.
     fn rows(
         &self,
         formatter: &Formatter<'_>,
@@ -298,8 +297,11 @@ impl<'a> Screen<'a> {
         least: usize,
     ) -> Vec<(RowKind, String)> {
         let version = |count| lines(&timeline(formatter, failure, count), self.columns);
-        let mut versions = (least + 1..=room).rev().map(version);
-        versions.find(|lines| lines.len() <= room).unwrap_or_else(|| version(least))
+        let room = room.max(least);
+
+        // Rows give way to the wrapped conditions of the more important ones.
+        let mut versions = (ROWS_MIN + 1..=room).rev().map(version);
+        versions.find(|lines| lines.len() <= room).unwrap_or_else(|| version(ROWS_MIN))
     }
 
     /// The transactions that the finding names, and the sides of its partition.
@@ -329,6 +331,9 @@ impl<'a> Screen<'a> {
         let is_harmful = failure.harm() == Some(Harm::RepeatedEffect);
         if failure.is_race_in_data() && !is_harmful && !self.verdict.is_warning {
             let advice = match self.run.filter(|_| !self.verdict.is_real) {
+                _ if failure.harm() == Some(Harm::Bookkeeping) => {
+                    "if the table only records attempts, add it to `ignore` under [races]".into()
+                }
                 Some(run) => format!("accept it with 'replay {run} --accept REASON'"),
                 None => "add the table, column or request to `ignore` under [races]".into(),
             };

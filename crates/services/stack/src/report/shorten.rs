@@ -12,9 +12,17 @@ use splitbrain_term::text::{shown, width};
 /// More than a record keeps of a statement.
 const STATEMENT_MAX: usize = 4000;
 
-/// `others` are the texts of the rows around it. A statement keeps its whole condition, even if
-/// that exceeds the room.
-pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {
+/// What decides which values of a statement are worth their room.
+#[derive(Default)]
+pub(super) struct Context<'a> {
+    /// The texts of the rows around it.
+    pub(super) others: Vec<&'a str>,
+    /// The columns that the finding is about, in lowercase.
+    pub(super) columns: &'a [String],
+}
+
+/// A statement keeps its whole condition, even if that exceeds the room.
+pub(super) fn shortened(text: &str, context: &Context<'_>, room: usize) -> String {
     if width(text) <= room {
         return shown(text, room);
     }
@@ -23,10 +31,10 @@ pub(super) fn shortened(text: &str, others: &[&str], room: usize) -> String {
     if let Some(statement) =
         Statement::parse(&plain).filter(|_| is_from_orm && width(&plain) > room)
     {
-        let others = Vec::from_iter(others.iter().filter(|it| **it != text).map(|it| unquoted(it)));
-        let mut others = others.iter().filter_map(|other| Statement::parse(other));
-        let twin = others.find(|other| statement.is_like(other));
-        return shown(&statement.fit(twin.as_ref(), room), STATEMENT_MAX);
+        let others = context.others.iter().filter(|other| **other != text);
+        let others = Vec::from_iter(others.map(|other| unquoted(other)));
+        let others = Vec::from_iter(others.iter().filter_map(|other| Statement::parse(other)));
+        return shown(&statement.fit(&others, context.columns, room), STATEMENT_MAX);
     }
     with_whole_condition(&plain, room).unwrap_or_else(|| abridged(text, room))
 }
@@ -57,8 +65,23 @@ pub(super) fn shortened_fault(lead: &str, request: &str, room: usize) -> String 
     }
     let is_crowded = width(lead) + REQUEST_MIN > room;
     let lead = if is_crowded { lead.replace("; the connection is reset", "") } else { lead.into() };
-    let request = abridged(request, room.saturating_sub(width(&lead)).max(1));
-    shown(&format!("{lead}{request}"), room)
+    let rest = room.saturating_sub(width(&lead)).max(1);
+
+    match orm::find(&request.to_ascii_lowercase(), " where ") {
+        Some(_) => lead + &shortened(request, &Context::default(), rest.max(REQUEST_MIN)),
+        None => shown(&(lead + &abridged(request, rest)), room),
+    }
+}
+
+/// A row of results without its times and nulls, which rarely explain anything.
+pub(super) fn telling_values(response: &str) -> String {
+    let values = orm::split(response, ", ");
+    let telling = Vec::from_iter(values.iter().copied().filter(|value| !orm::is_noise(value)));
+
+    match telling.len() {
+        count if count == 0 || count == values.len() => response.into(),
+        _ => telling.join(", ") + ", …",
+    }
 }
 
 /// The start of a request, without the quotes and column names that would hide its table.
@@ -150,16 +173,19 @@ mod tests {
 
         let lead = "worker is killed, just before ";
         let update = r#"UPDATE "jobs" SET "state" = 'done', "attempts" = 2 WHERE "jobs"."id" = 7"#;
-        let killed = "worker is killed, just before UPDATE jobs SET state … id = 7";
+        let killed = "worker is killed, just before UPDATE jobs WHERE id=7";
         assert_eq!(shortened_fault(lead, update, 60), killed);
-        assert_eq!(shortened_fault(lead, update, 10), "worker is…");
+        assert_eq!(shortened_fault(lead, update, 10), killed);
     }
 
     #[test]
     fn a_shortened_statement_keeps_its_values_and_a_short_condition() {
         let query = r#"UPDATE "cart" SET "tags" = '["a"]' WHERE "cart"."id" = 7"#;
-        assert_eq!(shortened(query, &[], 50), r#"UPDATE cart SET tags = '["a"]' WHERE id = 7"#);
-        assert_eq!(shortened(query, &[], 28), "UPDATE cart WHERE id=7");
+        assert_eq!(
+            shortened(query, &Context::default(), 50),
+            r#"UPDATE cart SET tags = '["a"]' WHERE id = 7"#
+        );
+        assert_eq!(shortened(query, &Context::default(), 28), "UPDATE cart WHERE id=7");
     }
 
     #[test]
@@ -170,34 +196,56 @@ mod tests {
             )
         };
         let (own, twin) = (update(9, 1), update(8, 2));
-        assert_eq!(shortened(&own, &[&twin], 45), "UPDATE shop_product SET stock=9… WHERE id=3");
-        assert_eq!(shortened(&own, &[&twin], 30), "UPDATE shop_product SET stock=9… WHERE id=3");
-        let select = r#"SELECT … FROM "shop_line" INNER JOIN "shop_cart" ON ("a" = "b") WHERE ("shop_line"."cart_id" = 7 AND "shop_line"."open") ORDER BY 1 LIMIT 21 FOR UPDATE"#;
-        let whole = "SELECT shop_line WHERE cart_id=7 AND open FOR UPDATE";
-        assert_eq!(shortened(select, &[], 46), whole);
+        let beside = Context { others: vec![&twin], columns: &[] };
+        assert_eq!(shortened(&own, &beside, 45), "UPDATE shop_product SET stock=9… WHERE id=3");
+        assert_eq!(shortened(&own, &beside, 30), "UPDATE shop_product SET stock=9… WHERE id=3");
+        let select = r#"SELECT … FROM "shop_line" INNER JOIN "shop_cart" ON ("shop_cart"."id" = "shop_line"."cart_id") WHERE ("shop_line"."cart_id" = 7 AND "shop_line"."open") ORDER BY 1 LIMIT 21 FOR UPDATE"#;
+        let whole = "SELECT shop_line JOIN… WHERE cart_id=7 AND open FOR UPDATE";
+        assert_eq!(shortened(select, &Context::default(), 46), whole);
+    }
+
+    #[test]
+    fn a_write_keeps_the_damaged_column_and_the_values_that_a_read_has_looked_for() {
+        let read = r#"SELECT … FROM "basket" WHERE "basket"."owner_id" = 48"#;
+        let context = Context { others: vec![read], columns: &["status".into()] };
+
+        let update =
+            r#"UPDATE "basket" SET "lines" = 3, "status" = 'Open', "note" = 'abc' WHERE "id" = 6"#;
+        assert_eq!(shortened(update, &context, 20), "UPDATE basket SET status='Open'… WHERE id=6");
+        let insert =
+            r#"INSERT INTO "basket" ("a", "b", "c", "d") VALUES (NULL, 12345, 48, 'pending')"#;
+        assert_eq!(shortened(insert, &context, 20), "INSERT basket (48…)");
+
+        assert_eq!(telling_values("6, '2030-01-01 10:00:00.5+00', NULL, 'Open'"), "6, 'Open', …");
     }
 
     #[test]
     fn a_condition_keeps_its_meaning() {
-        let join = r#"SELECT "a"."id" FROM "line" "a" JOIN "cart" ON (true) WHERE "cart"."id" = "a"."id" OR "a"."note" = 'x = y'"#;
-        assert_eq!(shortened(join, &[], 30), "SELECT line WHERE cart.id=id OR note='x = y'");
+        let join = r#"SELECT "a"."id" FROM "line" "a" JOIN "cart" ON ("cart"."size" > 2) WHERE "cart"."id" = "a"."id" OR "a"."note" = 'x = y'"#;
+        assert_eq!(
+            shortened(join, &Context::default(), 30),
+            "SELECT line JOIN cart ON (cart.size > 2) WHERE cart.id=id OR note='x = y'"
+        );
 
         let nested = r#"SELECT DISTINCT "d"."M_id" FROM (SELECT "M"."id" AS "M_id" FROM "member" "M" WHERE (("M"."nick" = 'ann'))) "d" LIMIT 1"#;
-        assert_eq!(shortened(nested, &[], 40), "SELECT member WHERE nick='ann'");
+        assert_eq!(shortened(nested, &Context::default(), 40), "SELECT member WHERE nick='ann'");
 
         let exists =
             r#"DELETE FROM "a" WHERE EXISTS (SELECT 1 FROM "b" WHERE "b"."id" = "a"."id")"#;
         let whole = "DELETE a WHERE EXISTS (SELECT 1 FROM b WHERE b.id=a.id)";
-        assert_eq!(shortened(exists, &[], 30), whole);
+        assert_eq!(shortened(exists, &Context::default(), 30), whole);
 
         let by_hand = "select available, reserved from stock where product = 'tea'";
-        assert_eq!(shortened(by_hand, &[], 45), "select … from stock where product = 'tea'");
-        assert_eq!(shortened(by_hand, &[], 38), by_hand);
+        assert_eq!(
+            shortened(by_hand, &Context::default(), 45),
+            "select … from stock where product = 'tea'"
+        );
+        assert_eq!(shortened(by_hand, &Context::default(), 38), by_hand);
     }
 
     #[test]
     fn an_insert_keeps_the_values_that_the_service_has_chosen() {
         let insert = r#"INSERT INTO "member"("createdAt", "updatedAt", "nick") VALUES (DEFAULT, DEFAULT, 'ann') RETURNING "id""#;
-        assert_eq!(shortened(insert, &[], 30), "INSERT member ('ann'…)");
+        assert_eq!(shortened(insert, &Context::default(), 30), "INSERT member ('ann'…)");
     }
 }

@@ -332,7 +332,9 @@ impl<'a> Summary<'a> {
             let names = listed(&Vec::from_iter(&self.left_out));
             gaps.push(format!("{names}, which exited during the setup and took part in no run"));
         }
-        gaps.extend(self.skipped.iter().map(|it| format!("{it}, because --for ran out")));
+        gaps.extend(
+            self.skipped.iter().map(|it| format!("{it}, because the time ran out; see --for")),
+        );
         if !self.system.replication.replicas.is_empty()
             && self.coverage.total > 0
             && self.cluster.tested.is_none()

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use serde::Serialize;
 use serde_json::Value;
 use splitbrain_core::Validity;
 use splitbrain_stack_model::config::{Accepted, System};
@@ -74,7 +75,7 @@ pub(crate) struct Example {
     pub(crate) others: Vec<Failure>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Size {
     pub(crate) faults: u64,
     pub(crate) requests: u64,

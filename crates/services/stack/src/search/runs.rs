@@ -109,7 +109,7 @@ impl<'a, 'env> Runs<'a, 'env> {
         });
 
         let Self { execute, is_out_of_time, .. } = *self;
-        self.jobs.submit(Priority::Faults(recipe.seed), move |_| {
+        self.jobs.submit(Priority::of_seed(recipe.seed), move |_| {
             let is_obsolete =
                 || is_cancelled.load(Relaxed) || earlier.iter().any(|failed| failed.load(Relaxed));
             let should_start = !is_obsolete() && (is_needed || !is_out_of_time());

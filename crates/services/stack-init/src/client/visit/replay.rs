@@ -8,7 +8,7 @@ use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_model::messages::http::{CookieJar, Message, action, expand, split_origin};
 use splitbrain_stack_run::backend::RawRequest;
 use splitbrain_stack_run::builtin::generated_id;
-use splitbrain_stack_run::races::tables::is_bookkeeping;
+use splitbrain_stack_run::races::bookkeeping::sounds_like_bookkeeping;
 use splitbrain_stack_run::record::logs::LogFiles;
 use splitbrain_stack_run::run::{Halt, LiveSystem, Reply};
 use splitbrain_term::text::{listed, shown};
@@ -187,7 +187,7 @@ pub(super) fn compare(
 }
 
 pub(super) fn data_tables(tables: &BTreeSet<String>) -> BTreeSet<&String> {
-    tables.iter().filter(|it| !is_bookkeeping(it)).collect()
+    tables.iter().filter(|it| !sounds_like_bookkeeping(it)).collect()
 }
 
 /// The path and the routing parameters of the page that a response leads to.

@@ -3,6 +3,8 @@
 //! Drafts, recordings, decoders and reports all ask here, and `shapes` does the same for a value.
 //! A whole name is looked up in the vocabularies. The few keywords count anywhere in a text.
 
+use std::sync::LazyLock;
+
 use std::ops::Range;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -94,13 +96,17 @@ impl Credential {
     }
 
     fn ending(words: &[String]) -> Option<Self> {
-        let last = words.last()?;
+        // Redaction asks this about every name in a run.
+        static LISTS: LazyLock<[[Vec<&str>; 2]; 3]> = LazyLock::new(|| {
+            VOCABULARIES.map(|it| [it.words, it.endings].map(|list| list.split(' ').collect()))
+        });
+
+        let last = words.last()?.as_str();
         let joined = words.concat();
-        let matches = |vocabulary: &&Vocabulary| {
-            vocabulary.words.split(' ').any(|word| word == last)
-                || vocabulary.endings.split(' ').any(|ending| joined.ends_with(ending))
-        };
-        VOCABULARIES.iter().find(matches).map(|vocabulary| vocabulary.credential)
+        let position = LISTS.iter().position(|[words, endings]| {
+            words.contains(&last) || endings.iter().any(|ending| joined.ends_with(ending))
+        })?;
+        Some(VOCABULARIES[position].credential)
     }
 }
 

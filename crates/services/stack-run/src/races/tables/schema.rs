@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_machine::wire::SqliteTable;
 use splitbrain_stack_model::config::{Dialect, System};
 
-use super::{Column, Location, Rows, SAVED, Table, is_bookkeeping};
+use super::{Column, Location, Rows, SAVED, Table};
 
 /// Prints the name of each of PostgreSQL's databases as a JSON string.
 pub(crate) const DATABASES: &str = "select to_json(datname) from pg_database \
@@ -99,16 +99,11 @@ impl Table {
         [name, sql]: [String; 2],
         columns: Vec<Column>,
     ) -> Self {
-        // Many applications put their own name in front of every table, as in `directus_sessions`.
-        let is_session = name.to_lowercase().trim_end_matches('s').ends_with("session")
-            && columns.iter().any(|column| column.name == "user_agent");
-        let is_bookkeeping = (is_bookkeeping(&name) || is_session) && !system.races.includes(&name);
-
         Self {
             location,
             dialect,
-            is_bookkeeping,
-            is_compared: !is_bookkeeping && !system.races.ignores(&name),
+            bookkeeping: None,
+            is_compared: !system.races.ignores(&name),
             name: name.to_lowercase(),
             sql,
             columns,
@@ -118,6 +113,7 @@ impl Table {
             sample: None,
             has_hidden_writes: false,
             ticking_columns: BTreeSet::new(),
+            grows_when_idle: false,
         }
     }
 }

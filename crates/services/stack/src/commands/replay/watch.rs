@@ -65,8 +65,9 @@ fn retest(
     }
     let system = replay.saved.system()?;
     *watcher = Watcher::new(&system);
+    replay.preview(&system)?;
     let mut runner = Runner::new(&system, false, replay.stop)?;
-    let outcome = runner.set_up().and_then(|setup| {
+    let outcome = replay.set_up(&mut runner).and_then(|setup| {
         let (polled, is_saved) = (Cell::new(Instant::now()), Cell::new(false));
         replay.retest(&runner, &setup, &|| {
             if !is_saved.get() && polled.get().elapsed() >= POLL_INTERVAL {

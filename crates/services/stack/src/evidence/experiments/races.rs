@@ -125,7 +125,7 @@ pub(crate) fn retest(
 /// Says what the trials of all shards have left untested.
 pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials) {
     if trials.is_cancelled && !trials.is_interrupted {
-        trials.break_off("their share of --for ran out");
+        trials.break_off("the time ran out; give the test more with --for");
     }
     let mut gaps = trials.gaps.describe();
     if trials.has_skipped_bursts {
@@ -140,10 +140,11 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
     if trials.unfinished > 0 {
         let remedy = match trials.has_many_suspects {
             true => "fix or ignore the races above",
+            false if trials.is_out_of_time => "give the test more time with --for",
             false => "raise max-requests under [races]",
         };
         let pairs = plural(trials.unfinished, "request pair");
-        gaps.push(format!("some or all overlaps of {pairs}; {remedy}"));
+        gaps.push(format!("some or all trials of {pairs}; {remedy}"));
     }
     let serial =
         trials.overlapped.iter().filter(|(_, has_overlapped)| !has_stopped && !**has_overlapped);

@@ -57,6 +57,8 @@ fn test(
             mode,
             is_cancelled: &|| clock() == Clock::Interrupted || monitor.is_cancelled(),
             on_fault: &|| {},
+            // With a limit, the trials have no time at all.
+            time_used: &|| if options.budget.time.is_some() { 100 } else { 0 },
             on_trials: &|news| {
                 trials.fetch_add(matches!(news, TrialNews::TrialFinished).into(), Relaxed);
                 monitor.on_trials(news);
@@ -106,6 +108,16 @@ fn stopped_race_trials_keep_their_counts_and_suspects() {
     check(stop(Clock::Interrupted, 4, 0), 1, &["before the search", "when POST /refunds"]);
     check(stop(Clock::Overtime, 2, 1), 2, &["1 trial on", "--for", "any race of POST /refunds"]);
     check(stop(Clock::Overtime, 2, 2), 1, &["RACE-ERROR"]);
+}
+
+#[test]
+fn trials_without_time_still_try_every_write_and_say_what_is_left() {
+    let mut options = Options { races: Races::Only, kinds: Some(Vec::new()), ..options(0..1) };
+    options.budget.time = Some(Duration::from_secs(60));
+    let options = Options { keep_going: true, ..options };
+
+    let expected = ["when POST /orders", "when POST /refunds", "more time with --for"];
+    check(test(ORDERS, racy, &options, |_, _| Clock::Running), 1, &expected);
 }
 
 #[test]

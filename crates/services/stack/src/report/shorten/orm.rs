@@ -8,6 +8,8 @@ use splitbrain_term::text::width;
 /// The clauses that end a list of values or a condition.
 const ENDINGS: [&str; 7] =
     [" WHERE ", " GROUP BY ", " ORDER BY ", " LIMIT ", " RETURNING ", " ON CONFLICT", " FOR "];
+/// How many values a statement keeps if it has no room for any.
+const VALUES_MAX: usize = 3;
 
 /// A statement whose names have no quotes.
 pub(super) struct Statement<'a> {
@@ -15,6 +17,8 @@ pub(super) struct Statement<'a> {
     table: &'a str,
     /// The assignments of an `UPDATE`, or the values of an `INSERT`.
     values: Vec<&'a str>,
+    /// Everything from the first `JOIN` to the condition.
+    joins: &'a str,
     condition: Option<&'a str>,
     lock: &'a str,
 }
@@ -50,26 +54,37 @@ impl<'a> Statement<'a> {
             verb,
             table,
             values: values.map(|list| split(list, ", ")).unwrap_or_default(),
+            joins: first_join(rest).map_or("", |start| clause(&rest[start..])),
             condition,
             lock: find(rest, " FOR ").map_or("", |start| &rest[start..]),
         })
     }
 
-    pub(super) fn is_like(&self, other: &Self) -> bool {
+    fn is_like(&self, other: &Self) -> bool {
         (self.verb, self.table, self.values.len()) == (other.verb, other.table, other.values.len())
     }
 
-    /// The longest version that fits, or else the shortest. `twin` is a statement like this one.
-    pub(super) fn fit(&self, twin: Option<&Self>, room: usize) -> String {
-        let is_telling = |value: &&str| !is_noise(value) && !value.ends_with("DEFAULT");
-        let telling = Vec::from_iter(self.values.iter().copied().filter(is_telling));
+    /// The longest version that fits, or else the shortest. That has the values for `columns`, those
+    /// in which a similar statement differs, and those that a read has looked for.
+    pub(super) fn fit(&self, others: &[Self], columns: &[String], room: usize) -> String {
+        let telling = Vec::from_iter(self.values.iter().copied().filter(|value| !is_noise(value)));
 
-        let usual = twin.map_or(&self.values, |twin| &twin.values);
-        let differing = self.values.iter().zip(usual).filter(|(own, usual)| own != usual);
-        let differing = Vec::from_iter(differing.map(|(own, _)| *own).filter(is_telling));
+        let twin = others.iter().find(|other| self.is_like(other)).unwrap_or(self);
+        let conditions =
+            others.iter().filter(|it| it.table == self.table).filter_map(|it| it.condition);
+        let sought = Vec::from_iter(conditions.flat_map(|text| text.split([' ', '(', ')'])));
+
+        let is_wrong = |value: &str| {
+            let column = value.split_once(" = ").map(|(column, _)| column.to_lowercase());
+            column.is_some_and(|column| columns.contains(&column))
+        };
+        let essential = self.values.iter().zip(&twin.values).filter(|(own, usual)| {
+            !is_noise(own) && (own != usual || is_wrong(own) || sought.contains(own))
+        });
+        let essential = Vec::from_iter(essential.map(|(own, _)| *own).take(VALUES_MAX));
 
         let mut versions = [&self.values, &telling].into_iter().map(|values| self.text(values));
-        versions.find(|text| width(text) <= room).unwrap_or_else(|| self.text(&differing))
+        versions.find(|text| width(text) <= room).unwrap_or_else(|| self.text(&essential))
     }
 
     fn text(&self, values: &[&str]) -> String {
@@ -81,11 +96,31 @@ impl<'a> Statement<'a> {
         } else if !values.is_empty() {
             text += &format!(" SET {list}{more}");
         }
+        text += if only_follows_keys(self.joins) { " JOIN…" } else { self.joins };
         if let Some(condition) = self.condition {
             text += &format!(" WHERE {condition}");
         }
         compact(&text) + self.lock
     }
+}
+
+fn first_join(text: &str) -> Option<usize> {
+    let words = [" JOIN ", " INNER JOIN ", " LEFT ", " RIGHT ", " FULL ", " CROSS "];
+    words.iter().filter_map(|word| find(text, word)).min().filter(|at| *at < clause(text).len())
+}
+
+/// Whether there are joins, and each only compares two columns.
+fn only_follows_keys(joins: &str) -> bool {
+    let is_column = |text: &str| {
+        let name = text.trim_matches(['(', ')']);
+        name.starts_with(char::is_alphabetic)
+            && !["true", "false", "null"].contains(&&*name.to_lowercase())
+    };
+    let is_plain = |condition: &str| {
+        let condition = &condition[..first_join(condition).unwrap_or(condition.len())];
+        matches!(Vec::from_iter(condition.split_whitespace())[..], [one, "=", other] if is_column(one) && is_column(other))
+    };
+    joins.contains(" ON ") && joins.split(" ON ").skip(1).all(is_plain)
 }
 
 /// Removes the spaces around each `=` that is not in a string.
@@ -98,10 +133,14 @@ fn compact(text: &str) -> String {
     Vec::from_iter(pieces).join("'")
 }
 
-/// Whether a value is a time or a token, which differs between any two statements.
-fn is_noise(value: &str) -> bool {
+/// Whether a value is blank, or is a time or a token, which differs between any two statements.
+pub(super) fn is_noise(value: &str) -> bool {
     const LENGTH_MAX: usize = 24;
-    value.find('\'').is_some_and(|start| value.len() - start > LENGTH_MAX)
+    let is_blank = ["DEFAULT", "NULL", "''"].contains(&value) || value.ends_with("= DEFAULT");
+    let Some(start) = value.find('\'') else { return is_blank };
+
+    let shape = value[start + 1..].replace(|it: char| it.is_ascii_digit(), "0");
+    is_blank || shape.len() >= LENGTH_MAX || shape.starts_with("0000-00-00") && shape.contains('.')
 }
 
 /// The position of a keyword outside all strings and parentheses.
@@ -138,7 +177,7 @@ fn unwrapped(clause: &str) -> &str {
     }
 }
 
-fn split<'a>(mut text: &'a str, separator: &str) -> Vec<&'a str> {
+pub(super) fn split<'a>(mut text: &'a str, separator: &str) -> Vec<&'a str> {
     let mut parts = Vec::new();
     while let Some(end) = find(text, separator) {
         parts.push(&text[..end]);

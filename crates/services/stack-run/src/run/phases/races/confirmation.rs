@@ -1,6 +1,7 @@
 //! Tries one suspect on a freshly started system. Its trials never rewind the data.
 
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start, Suspect};
+use splitbrain_stack_model::time::SECOND;
 
 use super::driver::Driver;
 use super::pairs::{Found, NO_WRITES_TO, PairTest, ROWS_IN, Verdict};
@@ -9,6 +10,7 @@ use super::{burst, checks, days, survey};
 use crate::races::compare::Difference;
 use crate::races::explain;
 use crate::races::facts::FactKind;
+use crate::races::script::{self, Source};
 use crate::races::trial::{A, B, Schedule};
 use crate::run::result::Halt;
 
@@ -43,8 +45,15 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
     driver.totals.serial.retain(|it, _| it.strip_prefix(ROWS_IN).is_none_or(is_extra));
     let is_affected = |table: &str| difference.subjects.iter().any(|(_, name)| name == table);
     driver.totals.serial.retain(|it, _| it.strip_prefix(NO_WRITES_TO).is_none_or(is_affected));
+
+    let mut failure =
+        explain::failure(&driver.run.world.record, pair, requests, &trial, &difference);
+    if let Some(race) = &mut failure.race {
+        let source = script_source(driver, pair);
+        race.script = script::write(&source, &failure.finding.sentence, &trial, &difference);
+    }
+
     let (system, record) = (driver.run.system, &mut driver.run.world.record);
-    let mut failure = explain::failure(record, pair, requests, &trial, &difference);
     if let Some(check) = check {
         failure = explain::failed_check(
             check,
@@ -61,6 +70,19 @@ pub(super) fn reproduce(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Resul
     Ok(())
 }
 
+fn script_source<'a>(driver: &'a Driver<'_, '_>, pair: &'a Pair) -> Source<'a> {
+    let edits = driver.database.edits_for(&pair.start, &driver.steps);
+    let work = pair.steps.iter().filter_map(|step| driver.steps.get(*step)?.background.as_ref());
+
+    Source {
+        system: driver.run.system,
+        pair,
+        tables: &driver.database.tables,
+        edits: edits.into_iter().map(|(_, statement)| statement).collect(),
+        wait: work.map(|work| work.quiet.div_ceil(SECOND)).max().unwrap_or(0),
+    }
+}
+
 /// Runs the only trial of a pair that needs no references. Returns `None` for the other pairs.
 pub(super) fn try_alone(
     driver: &mut Driver<'_, '_>,
@@ -68,9 +90,7 @@ pub(super) fn try_alone(
 ) -> Option<Result<Option<Verdict>, Halt>> {
     match &pair.kind {
         PairKind::Burst => Some(burst::try_burst(driver, pair)),
-        PairKind::Days(change) => {
-            Some(days::try_days(driver, pair, change).map(|found| found.map(|it| (it, None))))
-        }
+        PairKind::Days(change) => Some(days::try_days(driver, pair, change)),
         _ => None,
     }
 }

@@ -19,10 +19,10 @@ use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Start};
 
 use super::files::{Files, FilesSnapshot};
 use super::redis::{Keys, Values, ValuesSnapshot};
+use crate::races::bookkeeping::classify;
 use crate::races::facts::{Fact, Ids};
 use crate::races::step::Step;
 use crate::races::tables::{Location, Rows, Table};
-use crate::record::Call;
 use crate::record::footprint::{ANYTHING, is_redis, target};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -187,8 +187,25 @@ impl Database {
         tables.filter_map(|table| Some((table.location.clone(), edit(table)?))).collect()
     }
 
-    pub(super) fn is_bookkeeping(&self, call: &Call) -> bool {
-        self.tables.iter().any(|it| it.name == target(call) && it.is_bookkeeping)
+    /// Stops comparing the tables that only keep the books, and returns their names.
+    pub(super) fn set_bookkeeping_aside(
+        &mut self,
+        system: &System,
+        steps: &[Step],
+    ) -> BTreeSet<String> {
+        for position in 0..self.tables.len() {
+            let kind = classify(&self.tables[position], &self.tables, steps);
+            let table = &mut self.tables[position];
+
+            if kind.is_some() && !system.races.includes(&table.name) {
+                (table.bookkeeping, table.is_compared) = (kind, false);
+                self.copies.stop_comparing(position);
+                self.journals.remove(&position);
+            }
+        }
+
+        let tables = self.tables.iter().filter(|table| table.bookkeeping.is_some());
+        tables.map(|table| table.name.clone()).collect()
     }
 
     /// What a query prints, or the server's error.

@@ -8,8 +8,9 @@ use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::recipe::pair::{ClockChange, Pair, PairKind, Start};
 use splitbrain_stack_model::time::SECOND;
 
+use super::checks;
 use super::driver::Driver;
-use super::pairs::Found;
+use super::pairs::{Found, Verdict};
 use super::restarts::survives_restart;
 use crate::backend::Signal;
 use crate::check::race::{Contrast, DAILY_JOB};
@@ -36,6 +37,8 @@ const CALLS_SHOWN: usize = 2;
 struct Days {
     trial: Trial,
     jobs: Vec<Job>,
+    /// What the checks reported after the visit, before the days began.
+    checks_before: checks::Results,
     /// In the run's time, when the clocks changed and when the days ended.
     change: u64,
     end: u64,
@@ -107,13 +110,37 @@ pub(super) fn try_days(
     driver: &mut Driver<'_, '_>,
     pair: &Pair,
     change: &ClockChange,
-) -> Result<Option<Found>, Halt> {
+) -> Result<Option<Verdict>, Halt> {
     let Some(days) = let_days_pass(driver, pair, change.at)? else { return Ok(None) };
     let (date, _) = local_time(change, change.at);
     driver.totals.gaps.note(Gap::DailyJob, "scheduled jobs", !days.jobs.is_empty());
     if !days.jobs.is_empty() {
         driver.totals.days.insert(format!("{date} in {}", change.zone));
     }
+
+    let failure = checks::new_failure(driver, &days.checks_before)?;
+    let found = find_anomaly(driver, pair, change, &days)?;
+    if found.is_some() || failure.is_none() {
+        return Ok(found.map(|found| (found, None)));
+    }
+
+    let mut trial = days.trial;
+    let runs = days.jobs.iter().flat_map(|job| &job.runs);
+    let calls = runs.flat_map(|run| run.calls.iter().take(CALLS_SHOWN));
+    trial.calls = calls.map(|id| (*id, None)).collect();
+    Ok(Some((
+        Found { schedule: 0, trial, difference: Difference::default(), digest: None },
+        failure,
+    )))
+}
+
+fn find_anomaly(
+    driver: &mut Driver<'_, '_>,
+    pair: &Pair,
+    change: &ClockChange,
+    days: &Days,
+) -> Result<Option<Found>, Halt> {
+    let (date, _) = local_time(change, change.at);
     let anomalies = |driver: &Driver<'_, '_>, days: &Days| {
         let record = &driver.run.world.record;
         let found = days.jobs.iter().enumerate();
@@ -121,7 +148,7 @@ pub(super) fn try_days(
             Some((position, job.anomaly(record, days.change, days.end)?))
         }))
     };
-    let mut suspects = anomalies(driver, &days);
+    let mut suspects = anomalies(driver, days);
     let needs_control = |anomaly: &Anomaly| !matches!(anomaly, Anomaly::OnEachInstance(_));
     let [before, after] = change.offsets;
     suspects.retain(|(_, anomaly)| before != after || !needs_control(anomaly));
@@ -147,7 +174,7 @@ pub(super) fn try_days(
             !needs_control(anomaly) || is_daily && !is_usual
         });
     }
-    Ok(suspects.first().map(|&(job, anomaly)| finding(driver, change, &days, job, anomaly)))
+    Ok(suspects.first().map(|&(job, anomaly)| finding(driver, change, days, job, anomaly)))
 }
 
 /// Restarts the services a few days before a Unix time, sends one visit, and waits.
@@ -164,6 +191,9 @@ fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Op
         driver.send_steps(&mut user, |_, step| step.request.method != "DELETE")?;
     }
 
+    let checks_before = checks::results(driver)?;
+    driver.check_results = None;
+
     driver.switch_hooks(true);
     let mut trial = driver.begin_trial();
     let first = driver.run.world.record.calls.len();
@@ -179,7 +209,7 @@ fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Op
     }
     let record = &driver.run.world.record;
     driver.totals.called_stubs.extend(record.called_stubs(system));
-    Ok(Some(Days { trial, jobs: daily::jobs(system, record, first), change, end }))
+    Ok(Some(Days { trial, jobs: daily::jobs(system, record, first), checks_before, change, end }))
 }
 
 fn finding(

@@ -20,6 +20,7 @@ use crate::check::Failure;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
 use crate::races::limits::lowered;
 use crate::races::plan;
+use crate::races::script::Sent;
 use crate::races::step::Step;
 use crate::races::trial::{A, Reply, Trial, Trials};
 use crate::races::vary::SERIAL;
@@ -48,6 +49,8 @@ pub(super) struct Driver<'r, 'a> {
     /// What each check reported the last time, unless a request has been sent since.
     pub(super) check_results: Option<Vec<Option<String>>>,
     pub(super) operations: Operations,
+    /// In a confirmation, the requests of the current trial's users.
+    pub(super) sent: Option<Vec<Sent>>,
     pub(super) late_responses: BTreeMap<CheckId, Failure>,
     pub(super) rewinds: Rewinds,
     /// Whether source lines are recorded only during the trials that may be reported.
@@ -58,6 +61,8 @@ pub(super) struct Driver<'r, 'a> {
     lowered: Option<(usize, Request)>,
     pub(super) requests: u32,
     pub(super) max_requests: u32,
+    /// In percent of the trials' share of a time limit.
+    pub(super) max_time_used: u128,
     users: u64,
 }
 
@@ -130,6 +135,7 @@ impl<'r, 'a> Driver<'r, 'a> {
             tried: BTreeSet::new(),
             check_results: None,
             operations: Operations::default(),
+            sent: run.recipe.races.suspect().map(|_| Vec::new()),
             late_responses: BTreeMap::new(),
             rewinds: Rewinds::default(),
             pauses_hooks: true,
@@ -137,13 +143,18 @@ impl<'r, 'a> Driver<'r, 'a> {
             lowered: None,
             requests: 0,
             max_requests: run.system.races.max_requests,
+            max_time_used: 100,
             users: 0,
             run,
         }
     }
 
-    pub(super) const fn has_budget(&self) -> bool {
-        self.requests < self.max_requests
+    pub(super) fn has_budget(&self) -> bool {
+        self.requests < self.max_requests && self.has_time()
+    }
+
+    pub(super) fn has_time(&self) -> bool {
+        (self.run.environment.time_used)() < self.max_time_used
     }
 
     pub(super) fn switch_hooks(&mut self, is_on: bool) {
@@ -160,6 +171,7 @@ impl<'r, 'a> Driver<'r, 'a> {
     pub(super) fn reset(&mut self, pair: &Pair) -> Result<(), Halt> {
         self.wait_for_machines()?;
         self.ids = Ids::default();
+        self.sent.iter_mut().for_each(Vec::clear);
         let was_edited =
             std::mem::replace(&mut self.database.is_exhausted, pair.start.edits_rows());
         if was_edited || pair.start.restores() {
@@ -224,13 +236,13 @@ impl<'r, 'a> Driver<'r, 'a> {
         request: &Request,
     ) -> Option<ConnectionId> {
         let system = self.run.system;
-        let mut named = None;
+        let (mut named, mut values) = (None, BTreeMap::new());
         let mut raw = if let Some(position) = self.steps[step].webhook {
             user.webhooks.get(position)?.clone()
         } else {
-            let values =
-                request.uses.iter().map(|it| Some((&**it, self.value(user, request, it)?)));
-            let values = values.collect::<Option<BTreeMap<_, _>>>()?;
+            for name in &request.uses {
+                values.insert(name.clone(), self.value(user, request, name)?);
+            }
             let to = system.target(&request.machine)?;
             let port = system.programs[system.program_of(to)].default_port().to_string();
             let sender = system.sender(&port, &user.cookies, self.run.world.now());
@@ -245,6 +257,11 @@ impl<'r, 'a> Driver<'r, 'a> {
         (self.requests, self.check_results) = (self.requests + 1, None);
 
         let connection = self.run.world.request(raw.clone());
+        if let Some(sent) = &mut self.sent {
+            let request = self.steps[step].webhook.is_none().then(|| request.clone());
+            let (user, captured) = (user.login_ids.0, BTreeMap::new());
+            sent.push(Sent { connection, user, request, values, captured, is_rejected: false });
+        }
 
         // Trials repeat requests, which would be unfair to a client that never does.
         if request.retries > 0 {
@@ -295,6 +312,13 @@ impl<'r, 'a> Driver<'r, 'a> {
         for (name, value) in request.capture(&response, &lookup) {
             user.values.remove(name);
             user.values.extend(value.filter(|_| has_values).map(|it| (name.clone(), it)));
+        }
+
+        if let Some(sent) = self.sent.iter_mut().flatten().rfind(|sent| sent.connection == id) {
+            let names = request.captures.iter().map(|(name, _)| name.clone());
+            sent.captured =
+                map_of(names.filter_map(|it| Some((it.clone(), user.values.get(&it)?.clone()))));
+            sent.is_rejected = !reply.is_success();
         }
         Ok((reply, response))
     }

@@ -14,6 +14,7 @@ use super::{days, survey};
 use crate::check::CHECK;
 use crate::check::race::{Harm, RACE_BURST, RACE_ERROR};
 use crate::races::shards::{self, Shard};
+use crate::races::tables::Table;
 use crate::races::trial::{A, PairOutcome, PairResult, Sighting};
 use crate::races::{explain, plan};
 use crate::run::monitor::TrialNews;
@@ -23,6 +24,8 @@ use crate::run::result::{Halt, RunResult};
 const FIRST_ROUND: usize = 4;
 /// Each suspect costs another run.
 const SUSPECTS_MAX: usize = 8;
+/// In percent of the trials' time, if that is limited.
+const TIME_FOR_OVERLAPS: u128 = 60;
 
 #[derive(Default)]
 struct Explorer {
@@ -59,8 +62,8 @@ pub(super) fn explore(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
         shard.pairs.into_iter().partition(|pair| pair.kind.is_disruptive());
     let mut explorer = Explorer::default();
     let mut outcome = Ok(());
-    for pairs in [overlaps, disruptive] {
-        explorer.queue = pairs;
+    for (pairs, time) in [(overlaps, TIME_FOR_OVERLAPS), (disruptive, 100)] {
+        (explorer.queue, driver.max_time_used) = (pairs, time);
         outcome = outcome.and_then(|()| explorer.try_pairs(driver));
         explorer.note_remaining(driver, outcome.is_ok());
         explorer.unfinished.clear();
@@ -111,9 +114,9 @@ impl Explorer {
             (driver.run.environment.on_trials)(TrialNews::PairsLeft(left));
             // Days send hardly any requests, and leave the clocks far ahead.
             let is_days = |pair: &Pair| matches!(pair.kind, PairKind::Days(_));
-            let has_budget = driver.has_budget();
+            let (has_budget, has_time) = (driver.has_budget(), driver.has_time());
             let is_due = |pair: &Pair| match is_days(pair) {
-                true => !has_budget || self.unfinished.is_empty(),
+                true => has_time && (!has_budget || self.unfinished.is_empty()),
                 false => has_budget || is_first_of_its_write(driver, pair),
             };
             if let Some(pair) =
@@ -136,14 +139,18 @@ impl Explorer {
     fn note_remaining(&self, driver: &mut Driver<'_, '_>, has_ended_normally: bool) {
         let unfinished = self.unfinished.iter().map(|test| &test.pair);
         let is_out_of_budget = has_ended_normally && !driver.has_budget();
+        let is_out_of_time = has_ended_normally && !driver.has_time();
         for pair in self.queue.iter().chain(unfinished).chain(&self.current) {
             if is_settled(driver, pair) {
                 continue;
             }
             driver.totals.unfinished += u64::from(has_ended_normally);
             driver.totals.has_many_suspects |= has_ended_normally && !is_out_of_budget;
-            let outcome =
-                if is_out_of_budget { PairOutcome::Unfinished } else { PairOutcome::Unknown };
+            driver.totals.is_out_of_time |= is_out_of_time;
+
+            // The next `--changed` has new time, and goes on with these.
+            let would_recur = is_out_of_budget && !is_out_of_time;
+            let outcome = if would_recur { PairOutcome::Unfinished } else { PairOutcome::Unknown };
             note_outcome(driver, pair, outcome);
         }
     }
@@ -305,13 +312,22 @@ fn is_first_of_its_write(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
 
 fn suspect(driver: &Driver<'_, '_>, pair: &Pair, schedule: usize) -> Suspect {
     let steps = plan::steps_under_test(driver.run.system, &driver.steps, pair);
-    let is_days = matches!(pair.kind, PairKind::Days(_));
+
+    // Whether such a table only keeps the books depends on the whole visit.
+    let is_in_question = |table: &Table| {
+        let mut reads = driver.steps.iter().filter(|step| step.is_read);
+        let is_written_by_read = reads.any(|step| step.stores.contains(&table.name));
+        is_written_by_read || table.grows_when_idle
+    };
+    let needs_all =
+        driver.database.tables.iter().any(is_in_question) || matches!(pair.kind, PairKind::Days(_));
+
     Suspect {
         pair: pair.clone(),
         requests: driver.names(pair),
         schedule,
         serial: BTreeMap::new(),
-        steps_needed: steps.iter().max().filter(|_| !is_days).map(|last| last + 1),
+        steps_needed: steps.iter().max().filter(|_| !needs_all).map(|last| last + 1),
     }
 }
 
@@ -336,7 +352,7 @@ fn sighting(
         subjects,
         data: explain::damaged_data(record, trial, difference),
         accepted_data: accepted_data(driver, pair, trial, difference).filter(|_| !has_broken_check),
-        harm: explain::harm(record, trial, difference),
+        harm: explain::harm(record, pair, trial, difference),
         stands_alone: explain::stands_alone(record, trial, difference),
         is_rewound: trial.is_rewound && !is_error,
     }

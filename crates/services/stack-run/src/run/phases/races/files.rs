@@ -14,8 +14,8 @@ use splitbrain_machine::shared_files::{FileChange, FileContents};
 use splitbrain_machine::storage::Contents;
 use splitbrain_stack_model::config::System;
 
+use crate::races::bookkeeping::sounds_like_bookkeeping;
 use crate::races::facts::{Fact, FactKind, Ids, MASKED, Row};
-use crate::races::tables::is_bookkeeping;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
@@ -136,9 +136,9 @@ fn name_of(system: &System, place: &Path) -> String {
     labelled.as_deref().unwrap_or(place).display().to_string()
 }
 
-/// As with tables, logs, caches and sessions may rightly differ between two trials.
+/// Logs, caches and sessions may rightly differ between two trials. A file has no schema to go by.
 fn is_compared(system: &System, group: &str, name: &str) -> bool {
-    let is_kept_apart = name.split('/').any(is_bookkeeping);
+    let is_kept_apart = name.split('/').any(sounds_like_bookkeeping);
     !system.races.ignores(group) && (!is_kept_apart || system.races.includes(group))
 }
 

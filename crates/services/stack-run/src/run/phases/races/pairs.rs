@@ -18,7 +18,7 @@ use crate::races::cuts::{cuts, is_survived};
 use crate::races::explain::{damaged_data, stands_alone};
 use crate::races::facts::{Fact, FactKind, shape};
 use crate::races::gaps::Gap;
-use crate::races::plan::used_tables;
+use crate::races::plan::{shared_tables, used_tables};
 use crate::races::points::Cut;
 use crate::races::sharing::shares_data;
 use crate::races::trial::{A, B, Schedule, Trial};
@@ -95,6 +95,7 @@ impl PairTest {
                 kind: pair.kind.clone(),
                 request: driver.steps[pair.steps[A]].name.clone(),
                 used_tables: used_tables(&driver.steps, pair),
+                shared_tables: shared_tables(&driver.steps),
                 trials: Vec::new(),
             },
             schedules: VecDeque::new(),

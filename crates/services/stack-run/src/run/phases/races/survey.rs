@@ -21,6 +21,7 @@ use splitbrain_stack_model::time::SECOND;
 
 use super::activity::{BRIEF, service_calls};
 use super::driver::{Driver, User};
+use crate::races::bookkeeping;
 use crate::races::recording::{Recorded, request_list};
 use crate::races::step::Step;
 use crate::races::trial::A;
@@ -179,6 +180,9 @@ fn send_lists(
             driver.steps.splice(position..position, steps);
         }
     }
+
+    let unused = driver.database.set_bookkeeping_aside(driver.run.system, &driver.steps);
+    bookkeeping::forget(&mut driver.steps, &unused);
     Ok(times)
 }
 

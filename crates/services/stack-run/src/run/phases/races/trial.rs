@@ -129,12 +129,14 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         self.before = self.driver.database.snapshot(self.driver.run, false)?;
         self.first_call = self.driver.run.world.record.calls.len();
         self.trial = Trial { is_rewound: self.trial.is_rewound, ..self.driver.begin_trial() };
+        self.trial.lead_up = self.driver.sent.as_ref().map_or(0, Vec::len);
         self.follow(schedule)?;
         self.release();
         self.driver.settle(&self.pair.steps)?;
         self.attribute_calls();
         self.observe(false)?;
         self.driver.end_trial(&mut self.trial);
+        self.trial.sent = self.driver.sent.clone().unwrap_or_default();
         self.driver.totals.has_compared_data |= !self.trial.facts.is_empty();
         self.note_breakage();
 

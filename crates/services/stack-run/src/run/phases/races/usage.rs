@@ -80,7 +80,7 @@ fn outline(driver: &Driver<'_, '_>) -> Outline {
         }
     }
 
-    let tables = driver.database.tables.iter().filter(|table| !table.is_bookkeeping);
+    let tables = driver.database.tables.iter().filter(|table| table.bookkeeping.is_none());
     let tables = tables.map(|table| (table.name.clone(), table.outline())).collect();
     Outline { tables, requests }
 }

@@ -65,6 +65,13 @@ impl Copies {
         }
     }
 
+    /// The table at this position has been written to, and its rows are about to become unknown.
+    pub(super) fn stop_comparing(&mut self, position: usize) {
+        self.initial.remove(&position);
+        self.current.remove(&position);
+        self.written.insert(position);
+    }
+
     /// The table at this position no longer exists.
     pub(super) fn forget(&mut self, position: usize) {
         self.dropped.insert(position);

@@ -40,23 +40,6 @@ impl Database {
         self.read_first(run, &(known..self.tables.len()).collect())
     }
 
-    /// Compares the tables with these names from now on, although they look like logs.
-    pub(in crate::run::phases::races) fn start_comparing(
-        &mut self,
-        run: &mut Run<'_>,
-        names: &BTreeSet<String>,
-    ) -> Result<(), Halt> {
-        let mut positions = BTreeSet::new();
-        for (position, table) in self.tables.iter_mut().enumerate() {
-            if names.contains(&table.name) {
-                table.is_bookkeeping = false;
-                table.is_compared = true;
-                positions.extend((!table.is_sqlite()).then_some(position));
-            }
-        }
-        self.read_first(run, &positions)
-    }
-
     /// Gives each large table a journal, unless it has one.
     pub(in crate::run::phases::races) fn install_journals(
         &mut self,
@@ -64,7 +47,8 @@ impl Database {
     ) -> Result<(), Halt> {
         let mut cascades = BTreeMap::new();
         for (position, table) in self.tables.iter_mut().enumerate() {
-            if !table.is_large || table.is_sqlite() || self.journals.contains_key(&position) {
+            let needs_journal = table.is_large && !table.is_sqlite() && table.bookkeeping.is_none();
+            if !needs_journal || self.journals.contains_key(&position) {
                 continue;
             }
             let Location { host, database } = &table.location;

@@ -19,7 +19,7 @@ use crate::run::phases::races::database::Database;
 use crate::run::phases::races::driver::Driver;
 use crate::run::result::Halt;
 
-/// Also compares the keys that hold data, and the logs that requests base decisions on.
+/// Also compares the keys that hold data.
 pub(super) fn widen_comparison(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     let Driver { run, steps, database, .. } = driver;
     let races = &run.system.races;
@@ -34,17 +34,6 @@ pub(super) fn widen_comparison(driver: &mut Driver<'_, '_>) -> Result<(), Halt> 
     }
     keys.retain(|name| !others.contains(name) && !races.ignores(name));
     database.values.compare(keys);
-
-    let mut consulted = BTreeSet::new();
-    for step in steps.iter_mut() {
-        let is_consulted = |table: &&Table| {
-            table.is_log() && step.consulted.contains(&table.name) && !races.ignores(&table.name)
-        };
-        let logs = set_of(database.tables.iter().filter(is_consulted).map(|it| it.name.clone()));
-        step.writes |= !logs.is_empty();
-        consulted.extend(logs);
-    }
-    database.start_comparing(run, &consulted)?;
     database.snapshot(run, false).map(drop)
 }
 
@@ -64,7 +53,7 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
             table.name
         ));
     }
-    let logs = set_of(skipped.filter(|table| table.is_bookkeeping).map(|table| &table.name));
+    let logs = set_of(skipped.filter(|table| table.bookkeeping.is_some()).map(|table| &table.name));
     totals.not_tested.extend((!logs.is_empty()).then(|| {
         format!(
             "races in {}: to compare a log or session table, add it to `include` under [races]",
@@ -161,7 +150,7 @@ pub(in crate::run::phases::races) fn note_unshared_files(driver: &mut Driver<'_,
 fn why_uncompared(database: &Database, steps: &[Step], position: usize) -> Option<String> {
     const IGNORE: &str = "or add the request to `ignore` under [races]";
     let step = &steps[position];
-    let is_write = step.has_succeeded && (step.writes || step.writes_logs);
+    let is_write = step.has_succeeded && step.writes_anything();
     if !is_write || step.writes_ignored || is_compared(database, steps, step) {
         return None;
     }
@@ -173,18 +162,18 @@ fn why_uncompared(database: &Database, steps: &[Step], position: usize) -> Optio
     };
     let is_about_cookie = step.has_cookie_header && step.uncompared.iter().all(may_hold_sessions);
     let has_login = (0..steps.len()).any(|other| is_login(steps, other));
-    let is_about_session = has_login && tables.clone().any(Table::is_about_logins);
+    let is_about_session = has_login && tables.clone().any(Table::has_sessions);
     if is_login(steps, position) || is_about_cookie || is_about_session {
         return None;
     }
 
-    let logs = set_of(tables.filter(|table| table.is_bookkeeping).map(|table| &table.name));
+    let logs = set_of(tables.filter(|table| table.bookkeeping.is_some()).map(|table| &table.name));
     Some(match step.uncompared.keys().next() {
         Some(Uncompared::Sqlite(path)) => {
             format!("{path} could not be read. Turn off its encryption, {IGNORE}")
         }
         None if !logs.is_empty() => format!(
-            "{} looks like a log, a cache or a session. Add it to `include` or `ignore` under [races]",
+            "{} is used like a log, a cache or a session. Add it to `include` or `ignore` under [races]",
             listed(&Vec::from_iter(logs))
         ),
         store => {

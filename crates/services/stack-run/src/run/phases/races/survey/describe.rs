@@ -35,13 +35,14 @@ pub(super) fn describe(
     step.name = request.kind.signature.to_string();
     step.duration = step.duration.max(request.ended.map_or(0, |it| it - request.sent));
     step.returns_json = serde_json::from_slice::<Value>(&response.body).is_ok();
+
     // A read may fill a cache, and a write may go to storage that the traffic does not show.
-    let is_stored = |call: &&Call| {
-        call.class == CallClass::Opaque || call.may_write() && !database.is_bookkeeping(call)
-    };
+    let stored = calls.iter().filter(|call| call.class == CallClass::Opaque || call.may_write());
+    step.stores.extend(stored.map(|call| target(call).into()));
+    step.is_read = !request.may_write();
     step.writes |= !step.facts[pass].is_empty()
-        || request.may_write() && (calls.is_empty() || calls.iter().any(is_stored));
-    step.writes_logs |= request.may_write() && !step.footprint.written.is_empty();
+        || !step.is_read && (calls.is_empty() || !step.stores.is_empty());
+
     step.reads_replica |= calls.iter().any(|it| system.replication.is_replica(it.to));
     let keys = calls.iter().filter(|it| is_redis(it)).map(|it| it.resource.name().to_owned());
     step.shared_keys = keys.filter(|it| pass == 0 || step.shared_keys.contains(it)).collect();

@@ -1,0 +1,100 @@
+//! Finds the tables that may rightly differ between two trials, by how a visit uses them.
+//!
+//! A table's name plays no part in that. It only ranks a finding, with [`sounds_like_bookkeeping`].
+
+use std::collections::BTreeSet;
+
+use splitbrain_stack_model::collect::set_of;
+
+use super::facts::FactKind;
+use super::objects::has_credentials;
+use super::step::Step;
+use super::tables::Table;
+use crate::record::snapshot::words;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Bookkeeping {
+    /// Sessions, or a cache.
+    Sessions,
+    /// A log of the requests, or of a timer.
+    Log,
+}
+
+pub(crate) fn classify(table: &Table, tables: &[Table], steps: &[Step]) -> Option<Bookkeeping> {
+    let inserts = |step: &Step| {
+        let mut facts = step.facts.iter().flatten();
+        facts.any(|fact| fact.subject.0 == FactKind::Inserted && fact.subject.1 == table.name)
+    };
+    let writers = Vec::from_iter(steps.iter().enumerate().filter(|(_, step)| inserts(step)));
+
+    let is_temporary = table.has_column(&["expir"]) || table.has_column(&["user", "agent"]);
+    let starts_session = writers.iter().any(|&(position, step)| match step.is_read {
+        true => is_temporary || step.sets_cookie && is_looked_up(table, &steps[position..]),
+        false => is_temporary && has_credentials(steps, position),
+    });
+    let has_accounts = table.has_column(&["pass"]);
+    if starts_session && !has_accounts && !is_referred_to(table, tables) {
+        return Some(Bookkeeping::Sessions);
+    }
+
+    let is_read_back = steps.iter().any(|step| step.reads(&table.name));
+    let is_changed = steps.iter().flat_map(|step| step.facts.iter().flatten()).any(|fact| {
+        fact.subject.1 == table.name
+            && matches!(fact.subject.0, FactKind::Updated | FactKind::Deleted)
+    });
+    if is_read_back || is_changed {
+        return None;
+    }
+
+    let requests = set_of(writers.iter().map(|(_, step)| &step.name));
+    let logs_reads = writers.iter().any(|(_, step)| step.is_read);
+    let is_log_of_requests = logs_reads && requests.len() > 1;
+    let is_log_of_timer =
+        table.grows_when_idle && steps.iter().all(|step| !step.stores.contains(&table.name));
+
+    (is_log_of_requests || is_log_of_timer).then_some(Bookkeeping::Log)
+}
+
+/// Whether most of the requests that follow the first of these read a table.
+fn is_looked_up(table: &Table, steps: &[Step]) -> bool {
+    let later =
+        steps[1..].iter().filter(|step| step.client == steps[0].client && step.has_succeeded);
+    2 * later.clone().filter(|step| step.reads(&table.name)).count() > later.count()
+}
+
+/// Whether another table has a column such as `cart_id` for `shop_carts`.
+fn is_referred_to(table: &Table, tables: &[Table]) -> bool {
+    let Some(noun) = words(&table.name).pop() else { return false };
+    let mut others = tables.iter().filter(|other| !other.is_same(table));
+    others.any(|other| other.has_column(&[noun.trim_end_matches('s'), "id"]))
+}
+
+/// Makes the steps look as if they had never written to these tables.
+pub(crate) fn forget(steps: &mut [Step], names: &BTreeSet<String>) {
+    let is_affected = |step: &&mut Step| {
+        let mut facts = step.facts.iter().flatten();
+        facts.any(|fact| names.contains(&fact.subject.1)) || !step.stores.is_disjoint(names)
+    };
+
+    for step in steps.iter_mut().filter(is_affected) {
+        for facts in &mut step.facts {
+            facts.retain(|fact| !names.contains(&fact.subject.1));
+        }
+
+        let has_facts = step.facts.iter().any(|facts| !facts.is_empty());
+        let stores_data = step.stores.is_empty() || !step.stores.is_subset(names);
+        step.writes = has_facts || !step.is_read && stores_data;
+    }
+}
+
+/// Whether a name suggests attempts rather than results: `audit_log` or `django_session`, but not
+/// `checkout_sessions`.
+pub fn sounds_like_bookkeeping(name: &str) -> bool {
+    const LOGINS: [&str; 7] = ["auth", "django", "http", "login", "spring", "user", "web"];
+    let mut words = words(name);
+    match words.pop().unwrap_or_default().trim_end_matches('s') {
+        "audit" | "cache" | "log" | "migration" => true,
+        "attempt" | "session" => words.last().is_none_or(|it| LOGINS.contains(&&**it)),
+        _ => false,
+    }
+}
