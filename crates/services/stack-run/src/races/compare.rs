@@ -414,7 +414,13 @@ fn wrong_columns(
     expected: &View,
 ) -> BTreeSet<(String, String)> {
     let mut columns = BTreeSet::new();
-    for subject in subjects.iter().filter(|(kind, _)| *kind <= FactKind::Updated) {
+    let count = |view: &View, subject: &Subject| view.get(subject).map(Vec::len);
+    let has_wrong_values = |subject: &&Subject| match subject.0 {
+        FactKind::Inserted => count(actual, subject) == count(expected, subject),
+        kind => kind == FactKind::Updated,
+    };
+
+    for subject in subjects.iter().filter(has_wrong_values) {
         let [own, usual] = [actual, expected].map(|view| {
             let rows = view.get(subject).into_iter().flatten();
             BTreeSet::from_iter(rows.flatten())

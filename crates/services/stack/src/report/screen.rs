@@ -30,6 +30,8 @@ const LINES: usize = 22;
 const CODE_LINES: u32 = 4;
 /// How short a timeline can get to make room for a drawing or a list of transactions.
 const ROWS_MIN: usize = 7;
+/// Two requests, each with a read, a write and a response.
+const STORY_ROWS: usize = 8;
 /// The height up to which further losses of a power cut are drawn.
 const LOSS_LINES: usize = 10;
 const LABEL: usize = 12;
@@ -300,8 +302,9 @@ impl<'a> Screen<'a> {
         let room = room.max(least);
 
         // Rows give way to the wrapped conditions of the more important ones.
-        let mut versions = (ROWS_MIN + 1..=room).rev().map(version);
-        versions.find(|lines| lines.len() <= room).unwrap_or_else(|| version(ROWS_MIN))
+        let fewest = least.min(STORY_ROWS);
+        let mut versions = (fewest + 1..=room).rev().map(version);
+        versions.find(|lines| lines.len() <= room).unwrap_or_else(|| version(fewest))
     }
 
     /// The transactions that the finding names, and the sides of its partition.

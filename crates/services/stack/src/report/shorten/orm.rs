@@ -3,6 +3,7 @@
 //! If the timeline has a similar statement, the values in which the two differ are kept as well,
 //! because those show who overwrote what.
 
+use splitbrain_stack_model::text::secrets::HIDDEN;
 use splitbrain_term::text::width;
 
 /// The clauses that end a list of values or a condition.
@@ -136,7 +137,8 @@ fn compact(text: &str) -> String {
 /// Whether a value is blank, or is a time or a token, which differs between any two statements.
 pub(super) fn is_noise(value: &str) -> bool {
     const LENGTH_MAX: usize = 24;
-    let is_blank = ["DEFAULT", "NULL", "''"].contains(&value) || value.ends_with("= DEFAULT");
+    let is_blank =
+        ["DEFAULT", "NULL", "''", HIDDEN].contains(&value) || value.ends_with("= DEFAULT");
     let Some(start) = value.find('\'') else { return is_blank };
 
     let shape = value[start + 1..].replace(|it: char| it.is_ascii_digit(), "0");
