@@ -397,7 +397,7 @@ fn a_rebuild_that_reuses_the_first_layers_has_the_new_files_and_its_health_check
         &here,
         &format!("mv files/first-file files/second-file; {test}"),
         1,
-        &["second-file"],
+        &["second-file", "the new layers of"],
     );
     assert!(!text.contains("first-file second-file"), "{text}");
 }

@@ -101,7 +101,7 @@ fn reproduce(here: &Path, fixed: &str, options: &[&str]) -> (i32, String) {
     let python = |words: &[&str]| {
         let mut python = Command::new("/usr/bin/python3");
         let variables =
-            [("ORDERS", "orders"), ("FIXED", fixed), ("PORT", "0"), ("PASSWORD", PASSWORD)];
+            [("ORDERS", "orders"), ("FIXED", fixed), ("PORT", "0"), ("RACE_PASSWORD", PASSWORD)];
         python.args(words).envs(variables).current_dir(here);
         python
     };

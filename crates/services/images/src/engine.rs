@@ -49,7 +49,7 @@ impl Engine {
 
     /// Pulls an image unless it is present. Returns the engine's ID for it.
     pub fn pull(self, name: &str) -> Result<String> {
-        let inspect = || self.run(&["image", "inspect", "--format", "{{.Id}}", "--", name]);
+        let inspect = || self.id_of(name);
         inspect().or_else(|_| {
             announce(&format!("Pulling {name}"));
             let pull = |name: &str| self.run(&["pull", "--quiet", "--", name]);
@@ -60,6 +60,10 @@ impl Engine {
                 false => pull(name).and_then(|_| inspect()),
             }
         })
+    }
+
+    pub(crate) fn id_of(self, name: &str) -> Result<String> {
+        self.run(&["image", "inspect", "--format", "{{.Id}}", "--", name])
     }
 
     /// A sorted line for each image that has a name, with that name and its ID.

@@ -160,13 +160,18 @@ impl Store {
             return self.fetch(source, scratch);
         };
 
-        let alias = cache_directory()?.join(format!("build-{fingerprint}"));
-        if let Some(id) = follow(&alias) {
+        // Another build may start from this tag, so the engine must still have the same image.
+        let cache = cache_directory()?;
+        let alias = || {
+            let id = engine.id_of(tag).ok()?;
+            Some(cache.join(format!("build-{}", hex::encode(Sha256::digest(id + &fingerprint)))))
+        };
+        if let Some(id) = alias().and_then(|alias| follow(&alias)) {
             return Ok(id);
         }
 
         let id = self.fetch(source, scratch)?;
-        _ = symlink(&id, alias);
+        _ = alias().map(|alias| symlink(&id, alias));
         Ok(id)
     }
 
@@ -256,7 +261,9 @@ fn add(archive: &Archive, source: &Source, scratch: &Path) -> Result<String> {
         return Ok(archive.id.clone());
     }
 
-    announce(&format!("Unpacking {}", source.name()));
+    let known = bases::longest(&cache, archive.description.layer_digests());
+    let what = if known.is_some() { "the new layers of " } else { "" };
+    announce(&format!("Unpacking {what}{}", source.name()));
     let entry = scratch.join("entry");
     let root = entry.join(ROOT);
     fs::create_dir_all(&root)?;

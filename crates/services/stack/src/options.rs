@@ -216,9 +216,10 @@ impl Options {
             && !self.is_real
     }
 
-    /// The race trials leave a part of the time limit to the faults.
-    pub(crate) fn time_for_races(&self) -> Option<Duration> {
-        self.time_limit().map(|it| if self.races == Races::Only { it * 4 / 5 } else { it * 3 / 5 })
+    /// The race trials leave a part of the remaining time to the faults.
+    pub(crate) fn time_for_races(&self, elapsed: Duration) -> Option<Duration> {
+        let left = self.time_limit()?.saturating_sub(elapsed);
+        Some(if self.races == Races::Only { left * 4 / 5 } else { left * 3 / 5 })
     }
 
     pub(crate) fn only_deploys(&self) -> bool {

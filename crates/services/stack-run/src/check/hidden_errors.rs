@@ -83,7 +83,10 @@ fn may_be_ignored(call: &Call) -> bool {
         UNKNOWN_OWNER.contains(&code) || code == UNDEFINED_OBJECT && message.contains("role ");
     let is_already_gone = [UNDEFINED_OBJECT, UNDEFINED_COLUMN].contains(&code)
         && call.kind.signature.verb.starts_with("ALTER")
-        && call.text.to_lowercase().contains(" drop ");
+        && !call.text.contains(',')
+        && [" drop column ", " drop constraint "]
+            .iter()
+            .any(|it| call.text.to_lowercase().contains(it));
     // Whether a gRPC method writes is only a guess from its name.
     is_done || is_already_gone || is_ownership || call.kind.signature.verb.starts_with("gRPC")
 }
@@ -137,7 +140,11 @@ mod tests {
 
     #[test]
     fn a_migration_may_drop_what_is_already_gone() {
-        for (change, is_fatal) in [("drop constraint c", false), ("alter c type int", true)] {
+        for (change, is_fatal) in [
+            ("drop constraint c", false),
+            ("alter c drop not null", true),
+            ("drop column c, add d int", true),
+        ] {
             let mut record = record(&system(""), 0, "app db ALTER t: 42704");
             record.calls.raw[0].text = format!("alter table t {change}");
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_stack_model::collect::set_of;
 
-use super::facts::FactKind;
+use super::facts::{Fact, FactKind};
 use super::objects::has_credentials;
 use super::step::Step;
 use super::tables::Table;
@@ -21,38 +21,58 @@ pub(crate) enum Bookkeeping {
 }
 
 pub(crate) fn classify(table: &Table, tables: &[Table], steps: &[Step]) -> Option<Bookkeeping> {
-    let inserts = |step: &Step| {
-        let mut facts = step.facts.iter().flatten();
-        facts.any(|fact| fact.subject.0 == FactKind::Inserted && fact.subject.1 == table.name)
-    };
-    let writers = Vec::from_iter(steps.iter().enumerate().filter(|(_, step)| inserts(step)));
+    if holds_sessions(table, steps)
+        && !table.has_column(&["pass"])
+        && !is_referred_to(table, tables)
+    {
+        Some(Bookkeeping::Sessions)
+    } else {
+        is_log(table, steps).then_some(Bookkeeping::Log)
+    }
+}
 
+fn holds_sessions(table: &Table, steps: &[Step]) -> bool {
     let is_temporary = table.has_column(&["expir"]) || table.has_column(&["user", "agent"]);
-    let starts_session = writers.iter().any(|&(position, step)| match step.is_read {
-        true => is_temporary || step.sets_cookie && is_looked_up(table, &steps[position..]),
-        false => is_temporary && has_credentials(steps, position),
-    });
-    let has_accounts = table.has_column(&["pass"]);
-    if starts_session && !has_accounts && !is_referred_to(table, tables) {
-        return Some(Bookkeeping::Sessions);
-    }
+    let is_start = |position: &usize| {
+        let step = &steps[*position];
+        let has_reason = match step.is_read {
+            true => is_temporary || step.sets_cookie && is_looked_up(table, &steps[*position..]),
+            false => is_temporary && has_credentials(steps, *position),
+        };
+        has_reason && facts(step, table).any(|fact| fact.subject.0 == FactKind::Inserted)
+    };
+    let Some(start) = (0..steps.len()).find(is_start) else { return false };
 
-    let is_read_back = steps.iter().any(|step| step.reads(&table.name));
-    let is_changed = steps.iter().flat_map(|step| step.facts.iter().flatten()).any(|fact| {
-        fact.subject.1 == table.name
-            && matches!(fact.subject.0, FactKind::Updated | FactKind::Deleted)
-    });
-    if is_read_back || is_changed {
-        return None;
-    }
+    // Credits and invitations expire too, but other requests then work on them.
+    let is_session = is_looked_up(table, &steps[start..]);
+    let is_upkeep = |step: &Step, fact: &Fact| match fact.subject.0 {
+        _ if fact.changes_amount() => false,
+        _ if step.is_read || step.has_cookie_header => true,
+        FactKind::Updated => is_session,
+        FactKind::Deleted => is_session || steps[start].is_read,
+        _ => false,
+    };
+    let mut others = (0..steps.len()).filter(|position| !is_start(position)).map(|it| &steps[it]);
+    others.all(|step| facts(step, table).all(|fact| is_upkeep(step, fact)))
+}
 
-    let requests = set_of(writers.iter().map(|(_, step)| &step.name));
-    let logs_reads = writers.iter().any(|(_, step)| step.is_read);
-    let is_log_of_requests = logs_reads && requests.len() > 1;
+/// Nothing shows which of SQLite's tables a request reads, so none of them counts as a log.
+fn is_log(table: &Table, steps: &[Step]) -> bool {
+    let is_used = steps.iter().any(|step| {
+        step.reads(&table.name) || facts(step, table).any(|it| it.subject.0 != FactKind::Inserted)
+    });
+
+    let writers = steps.iter().filter(|step| facts(step, table).next().is_some());
+    let is_log_of_requests = writers.clone().any(|step| step.is_read)
+        && set_of(writers.map(|step| &step.name)).len() > 1;
     let is_log_of_timer =
         table.grows_when_idle && steps.iter().all(|step| !step.stores.contains(&table.name));
 
-    (is_log_of_requests || is_log_of_timer).then_some(Bookkeeping::Log)
+    !table.is_sqlite() && !is_used && (is_log_of_requests || is_log_of_timer)
+}
+
+fn facts<'a>(step: &'a Step, table: &'a Table) -> impl Iterator<Item = &'a Fact> {
+    step.facts.iter().flatten().filter(|fact| fact.is_row() && fact.subject.1 == table.name)
 }
 
 /// Whether most of the requests that follow the first of these read a table.

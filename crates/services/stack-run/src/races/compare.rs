@@ -9,7 +9,9 @@ use splitbrain_stack_model::text::secrets::{HIDDEN, Secrecy, secrecy};
 use splitbrain_term::text::plural;
 
 use super::exceptions::{Comparison, overshoots};
-use super::facts::{CHANGE, Fact, FactKind, Fields, MASKED, Subject, is_word, shape, without};
+use super::facts::{
+    CHANGE, Fact, FactKind, Field, Fields, MASKED, Subject, is_word, shape, without,
+};
 use super::mask::{Mask, View, differing};
 use super::trial::{A, B, Reply, Schedule, Trial};
 use crate::check::race::{Contrast, RACE_DATA, RACE_ERROR, RACE_RETRY, RACE_SUCCESS};
@@ -50,6 +52,8 @@ pub struct Difference {
     pub(crate) wrong_value: Option<String>,
     /// The tables and columns in which the new or changed rows differ.
     pub(crate) wrong_columns: BTreeSet<(String, String)>,
+    /// The last parts of the paths at which the later reads differ.
+    pub(crate) wrong_fields: BTreeSet<String>,
     /// See [`References::shared_tables`].
     pub(crate) shared_tables: BTreeSet<String>,
     /// Whether the service rejected one of the requests.
@@ -138,6 +142,7 @@ impl References {
             contrasts,
             wrong_value: subjects.iter().find_map(|it| wrong_value(it, &actual, &expected)),
             wrong_columns: wrong_columns(&subjects, &actual, &expected),
+            wrong_fields: wrong_fields(&subjects, &actual, &expected),
             subjects,
             shared_tables: self.shared_tables.clone(),
             has_loser: self.accepted(trial).is_some(),
@@ -421,14 +426,23 @@ fn wrong_columns(
     };
 
     for subject in subjects.iter().filter(has_wrong_values) {
-        let [own, usual] = [actual, expected].map(|view| {
-            let rows = view.get(subject).into_iter().flatten();
-            BTreeSet::from_iter(rows.flatten())
-        });
-        let fields = own.symmetric_difference(&usual);
-        columns.extend(fields.map(|((column, _), _)| (subject.1.clone(), column.clone())));
+        let fields = differing_fields(subject, actual, expected).into_iter();
+        columns.extend(fields.map(|(column, _)| (subject.1.clone(), column.clone())));
     }
     columns
+}
+
+fn wrong_fields(subjects: &[Subject], actual: &View, expected: &View) -> BTreeSet<String> {
+    let reads = subjects.iter().filter(|(kind, _)| *kind == FactKind::Read);
+    let fields = reads.flat_map(|subject| differing_fields(subject, actual, expected));
+    let paths = fields.map(|(column, path)| format!("{column}{path}").replace("[]", ""));
+    paths.filter_map(|path| Some(path.rsplit('.').next()?.to_owned())).collect()
+}
+
+fn differing_fields<'v>(subject: &Subject, one: &'v View, other: &'v View) -> Vec<&'v Field> {
+    let [one, other] = [one, other]
+        .map(|view| BTreeSet::from_iter(view.get(subject).into_iter().flatten().flatten()));
+    one.symmetric_difference(&other).map(|(field, _)| *field).collect()
 }
 
 fn contrast(subject: &Subject, actual: &View, serial: &View) -> Contrast {

@@ -121,6 +121,11 @@ fn visibility(system: &System, record: &Record, id: CallId) -> Option<u8> {
 }
 
 impl Job {
+    /// Whether both are parts of the same scheduled work.
+    pub(crate) fn runs_with(&self, other: &Self) -> bool {
+        other.runs.iter().any(|run| run.start.abs_diff(self.runs[0].start) < SAME_RUN)
+    }
+
     /// When the extra run happened, or the missing one was due.
     pub(crate) fn time_of(&self, anomaly: Anomaly) -> u64 {
         match anomaly {

@@ -277,6 +277,14 @@ impl Fact {
         self.fields.values().flatten().map(String::as_str)
     }
 
+    /// Whether a number has changed that is too small to be a Unix time.
+    pub(crate) fn changes_amount(&self) -> bool {
+        self.changes().any(|(column, _)| {
+            let value = self.fields.get(&(column.into(), String::new())).and_then(|it| it.first());
+            value.and_then(|it| it.parse::<f64>().ok()).is_some_and(|number| number < 1e9)
+        })
+    }
+
     /// The columns whose numbers have changed, each with its change in millionths.
     pub fn changes(&self) -> impl Iterator<Item = (&str, i128)> {
         let changes = self.fields.iter().filter(|((_, path), _)| path == CHANGE);

@@ -4,29 +4,30 @@
 //! back to where it came from: a new ID, an earlier response, or a variable.
 
 mod captures;
+mod secrets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 use splitbrain_stack_model::config::{AS_NUMBER, GENERATED_IDS, Request, System};
 use splitbrain_stack_model::ids::ConnectionId;
-use splitbrain_stack_model::messages::http::{Body, CookieJar, Reader, placeholders};
+use splitbrain_stack_model::messages::http::{CookieJar, Reader};
 use splitbrain_stack_model::recipe::pair::{Pair, Start};
-use splitbrain_stack_model::text::secrets::{Secrecy, secrecy};
 
 use super::compare::Difference;
 use super::facts::FactKind;
 use super::tables::Table;
 use super::trial::Trial;
-use super::vary::{SERIAL, walk};
+use super::vary::SERIAL;
 use crate::record::bare;
+use secrets::{MovedSecrets, has_secret};
 
 pub const FILE: &str = "reproduce.py";
 
 const TEMPLATE: &str = include_str!("script/reproduce.py");
 const EMPTY_PLAN: &str = "RACE: dict[str, Any] = {}";
 /// Python sets these itself, or they only matter to a simulation.
-const USUAL_HEADERS: [&str; 4] = ["connection", "content-length", "host", "user-agent"];
+const USUAL_HEADERS: [&str; 3] = ["connection", "content-length", "user-agent"];
 /// A placeholder is rendered as this number plus its position, which needs no escapes anywhere.
 const MARKS: u64 = 7_770_001_230_000;
 
@@ -62,8 +63,7 @@ struct Names {
     /// The placeholder for each new ID, by its value.
     ids: BTreeMap<String, String>,
     variables: BTreeSet<String>,
-    /// The variable for each secret that the file spells out, by its value.
-    secrets: BTreeMap<String, String>,
+    secrets: MovedSecrets,
 }
 
 /// Returns `None` if the race needs more than two requests at once, or doesn't show from outside.
@@ -75,10 +75,13 @@ pub(crate) fn write(
 ) -> Option<String> {
     let mut queries = queries(source.tables, difference);
     queries.retain(|_| difference.error.is_none());
-    let watch = watch(difference);
+    let watch = watch(difference, !queries.is_empty());
     if !source.pair.kind.has_two_orders() || watch.is_none() && queries.is_empty() {
         return None;
     }
+
+    let mut finding = finding.to_owned();
+    source.system.secrets.hide(&mut finding);
 
     let mut names = Names::default();
     let steps = (0..trial.sent.len()).map(|it| names.step(source.system, &trial.sent[..=it]));
@@ -86,10 +89,10 @@ pub(crate) fn write(
     let (before, rest) = steps.split_at_checked(trial.lead_up)?;
     let (at_once, after) = rest.split_at_checked(2)?;
 
-    let is_in_reads = difference.subjects.iter().any(|(kind, _)| *kind == FactKind::Read);
-    let needs_reads = is_in_reads || difference.error.is_some();
+    let needs_reads = !difference.wrong_fields.is_empty() || difference.error.is_some();
     let error = difference.error.as_ref().map(|it| format!(r"(^|and )(50[024]|{})\b", it.status));
-    let needs_reset = matches!(source.pair.start, Start::Initial | Start::RepeatedFromSetup(_));
+    let needs_reset = !source.edits.is_empty()
+        || matches!(source.pair.start, Start::Initial | Start::RepeatedFromSetup(_));
 
     let plan = [
         ("finding", json!(finding)),
@@ -99,7 +102,7 @@ pub(crate) fn write(
         ("at_once", json!(at_once)),
         ("wait", json!(source.wait)),
         ("after", json!(if needs_reads { after } else { &[] })),
-        ("watch", json!(watch.unwrap_or_default())),
+        ("watch", json!(watch.as_deref().unwrap_or_default())),
         ("error", json!(error.unwrap_or_default())),
         ("queries", json!(queries)),
         ("ids", json!(BTreeSet::from_iter(names.ids.values()))),
@@ -122,14 +125,16 @@ fn entry(key: &str, value: &Value) -> String {
     }
 }
 
-/// What shows the race without a look into the database, as a pattern for the script's keys.
-fn watch(difference: &Difference) -> Option<&'static str> {
-    let is_in_reads = difference.subjects.iter().any(|(kind, _)| *kind == FactKind::Read);
+/// What shows the race without a look into the database, as a pattern for the script's keys. A read
+/// only counts if no table shows it, because shared data drifts from attempt to attempt.
+fn watch(difference: &Difference, has_queries: bool) -> Option<String> {
+    let fields = Vec::from_iter(difference.wrong_fields.iter().map(|it| captures::escaped(it)));
 
     match difference {
-        Difference { error: Some(_), .. } => Some("."),
-        Difference { has_unusual_successes: true, .. } => Some("responses"),
-        _ => is_in_reads.then_some("[A-Z]'s "),
+        Difference { error: Some(_), .. } => Some("responses|.* HTTP$".into()),
+        Difference { has_unusual_successes: true, .. } => Some("responses".into()),
+        _ if has_queries || fields.is_empty() => None,
+        _ => Some(format!(r"[A-Z]'s .*\b({})(\.\d+)?$", fields.join("|"))),
     }
 }
 
@@ -157,7 +162,7 @@ impl Names {
     fn step(&mut self, system: &System, history: &[Sent]) -> Option<Value> {
         let (sent, earlier) = history.split_last()?;
         let mut values = sent.values.clone();
-        let request = self.without_secrets(sent.request.as_ref()?, &mut values);
+        let request = self.secrets.move_out(sent.request.as_ref()?, &mut values)?;
 
         let replacements = values
             .iter()
@@ -185,10 +190,10 @@ impl Names {
         let mut reader = Reader::default();
         reader.push(&request.render(system.sender("80", &CookieJar::default(), 0), lookup));
         let message = reader.next().ok()??;
-        let headers = message
-            .headers
-            .iter()
-            .filter(|(name, value)| !USUAL_HEADERS.contains(&name.as_str()) && value != "*/*");
+        let headers = message.headers.iter().filter(|(name, value)| {
+            !USUAL_HEADERS.contains(&name.as_str())
+                && !["*/*", "localhost"].contains(&value.as_str())
+        });
         let headers =
             Map::from_iter(headers.map(|(name, it)| (capitalized(name), unmarked(it).into())));
 
@@ -212,7 +217,8 @@ impl Names {
                 step[key] = value;
             }
         }
-        Some(step)
+
+        (!has_secret(system, &step)).then_some(step)
     }
 
     /// The script's placeholder for a value, unless it is a constant.
@@ -242,43 +248,6 @@ impl Names {
 
         let is_service = |target| system.programs[system.program_of(target)].is_service();
         system.target(name).is_some_and(is_service).then(|| self.service(name))
-    }
-
-    /// Moves the passwords and keys that a request spells out into variables.
-    fn without_secrets(
-        &mut self,
-        request: &Request,
-        values: &mut BTreeMap<String, Value>,
-    ) -> Request {
-        let mut request = request.clone();
-        let mut moved = |name: &str, text: &str| {
-            if secrecy(name) == Secrecy::None || text.is_empty() || !placeholders(text).is_empty() {
-                return None;
-            }
-
-            let last = name.rsplit('/').next()?.to_ascii_uppercase();
-            let mut variable = last.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
-            while self.secrets.iter().any(|(other, known)| other != text && *known == variable) {
-                variable += "_2";
-            }
-            let variable = self.secrets.entry(text.into()).or_insert(variable);
-            values.insert(format!("env.{variable}"), text.into());
-            Some(format!("{{env.{variable}}}"))
-        };
-
-        for (name, value) in request.content.headers.iter_mut().chain(&mut request.cookies) {
-            *value = moved(name, value).unwrap_or_else(|| value.clone());
-        }
-        if let Some(body) = &mut request.content.body
-            && let Some(fields) = Body::fields(body)
-        {
-            walk(&fields, "", &mut |pointer, value| {
-                if let Some(template) = value.as_str().and_then(|text| moved(pointer, text)) {
-                    body.set_field(pointer, &template.into());
-                }
-            });
-        }
-        request
     }
 
     fn user(&mut self, user: u64) -> char {

@@ -2,6 +2,7 @@
 
 use std::cell::OnceCell;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
@@ -109,11 +110,16 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             if options.budget.is_default { Instant::now() } else { begin + before.elapsed() };
         status.set_deadline(options.time_limit().map(|limit| begin + limit));
         runner.faults.store(0, Relaxed);
+        let races_end = OnceLock::new();
+        let races_end = &|| {
+            let share = || Some(Instant::now() + options.time_for_races(begin.elapsed())?);
+            *races_end.get_or_init(share)
+        };
         let pipeline = Pipeline {
             system: &system,
             options,
             execute: &|recipe, mode, monitor| {
-                execute(&runner, options, begin, recipe, mode, monitor)
+                execute(&runner, options, races_end, recipe, mode, monitor)
             },
             clock: &|| {
                 if stop.load(Relaxed) { Clock::Interrupted } else { options.clock(begin.elapsed()) }
@@ -148,18 +154,17 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
 fn execute(
     runner: &Runner<'_>,
     options: &Options,
-    begin: Instant,
+    races_end: &dyn Fn() -> Option<Instant>,
     recipe: &Recipe,
     mode: Mode,
     monitor: &dyn Monitor,
 ) -> Result<RunResult, Halt> {
     let observers = if options.observes { Observers::ALL } else { recipe.observers };
     let recipe = Recipe { observers, ..recipe.clone() };
-    let (Some(position), Some(limit)) = (recipe.selection.shard, options.time_for_races()) else {
-        return runner.run(&recipe, mode, monitor);
-    };
+    let timed = recipe.selection.shard.and_then(|position| Some((position, races_end()?)));
+    let Some((position, deadline)) = timed else { return runner.run(&recipe, mode, monitor) };
 
-    let (threads, deadline, share) = (options.threads, begin + limit, OnceCell::new());
+    let (threads, share) = (options.threads, OnceCell::new());
     runner.run(&recipe, mode, &TimedShard { monitor, position, threads, deadline, share })
 }
 

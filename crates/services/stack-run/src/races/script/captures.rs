@@ -83,7 +83,7 @@ fn between(pattern: &str) -> Option<String> {
     Some(format!("{}(.*?){end}", escaped(before)))
 }
 
-fn escaped(text: &str) -> String {
+pub(super) fn escaped(text: &str) -> String {
     let escape = |letter: char| r"\.+*?()|[]{}^$".contains(letter).then_some('\\');
     text.chars().flat_map(|letter| escape(letter).into_iter().chain([letter])).collect()
 }

@@ -91,6 +91,7 @@ def flatten(text: str) -> Outcome:
         if isinstance(value, dict | list):
             items = value.items() if isinstance(value, dict) else enumerate(value)
             pending += [(f"{path}.{key}".lstrip("."), item) for key, item in items]
+            values.update({f"{path}.length": len(value)} if isinstance(value, list) else {})
         else:
             values[path] = value
     return values
@@ -126,7 +127,7 @@ def attempt(options: argparse.Namespace, order: int = 0, delay: float = 0) -> Ou
         outcome[f"change of {query}"] = round(float(run(options.sql, query)) - old, 6)
     for step in RACE["after"]:
         name = f"{step['user']}'s {step['send']}"
-        outcome[name], text = users.send(step)
+        outcome[f"{name} HTTP"], text = users.send(step)
         outcome.update({f"{name} {path}": value for path, value in flatten(text).items()})
     return outcome
 
@@ -137,8 +138,7 @@ def symptom(outcome: Outcome, keys: list[str], serial: list[Outcome]) -> str:
     is_usual_reply = any(outcome["responses"] == it["responses"] for it in serial)
 
     if RACE["error"]:
-        is_status = [key for key in unusual if key == "responses" or key.count(" ") == 2]
-        unusual = [key for key in is_status if re.search(RACE["error"], str(outcome.get(key)))]
+        unusual = [key for key in unusual if re.search(RACE["error"], str(outcome.get(key)))]
     elif not is_usual_reply and re.search("and (4|503)", outcome["responses"]):
         return ""
 

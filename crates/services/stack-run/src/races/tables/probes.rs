@@ -16,7 +16,7 @@ impl Table {
         Some(format!("select count({column}) - count(distinct {column}) from {}", self.sql))
     }
 
-    /// The sum of a column's numbers, or of the lengths of its other values.
+    /// The sum of a column's numbers, or of a checksum of its other values.
     pub(crate) fn sum_query(&self, column: &str) -> Option<String> {
         let column = self.columns.iter().find(|it| it.name == column)?;
         let is_numeric =
@@ -25,9 +25,11 @@ impl Table {
         let name = &column.sql;
         let value = match self.dialect {
             _ if is_numeric => name.clone(),
-            Dialect::Postgres => format!("length({name}::text)"),
-            Dialect::Mysql => format!("length({name})"),
-            Dialect::Sqlite => format!("iif(typeof({name}) = 'text', length({name}), {name})"),
+            Dialect::Postgres => format!("hashtext({name}::text)"),
+            Dialect::Mysql => format!("crc32({name})"),
+            Dialect::Sqlite => {
+                format!("iif(typeof({name}) = 'text', length({name}) * unicode({name}), {name})")
+            }
         };
         Some(format!("select coalesce(sum({value}), 0) from {}", self.sql))
     }

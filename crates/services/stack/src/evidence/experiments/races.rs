@@ -124,7 +124,8 @@ pub(crate) fn retest(
 
 /// Says what the trials of all shards have left untested.
 pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials) {
-    if trials.is_cancelled && !trials.is_interrupted {
+    let has_hardly_begun = trials.is_out_of_time && trials.unfinished > 3 * trials.pairs;
+    if trials.is_cancelled && !trials.is_interrupted || has_hardly_begun {
         trials.break_off("the time ran out; give the test more with --for");
     }
     let mut gaps = trials.gaps.describe();

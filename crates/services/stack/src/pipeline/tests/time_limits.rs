@@ -121,6 +121,20 @@ fn trials_without_time_still_try_every_write_and_say_what_is_left() {
 }
 
 #[test]
+fn the_default_test_has_a_limit_of_which_the_trials_get_most() {
+    let mut options = options(0..40);
+    assert_eq!(options.time_for_races(Duration::ZERO), None);
+
+    options.budget.is_default = true;
+    let minutes = |count: u64| Duration::from_secs(60 * count);
+    assert_eq!(options.time_for_races(minutes(1)), Some(minutes(3)));
+    assert_eq!(
+        [5, 6, 8].map(|it| options.clock(minutes(it))),
+        [Clock::Running, Clock::Overtime, Clock::Expired]
+    );
+}
+
+#[test]
 fn overtime_is_a_fifth_of_the_limit_or_half_a_minute() {
     for (limit, end) in [(10, 40), (600, 720)] {
         let mut options = options(0..1);

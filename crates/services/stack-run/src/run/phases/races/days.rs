@@ -150,6 +150,15 @@ fn find_anomaly(
     };
     let mut suspects = anomalies(driver, days);
     let needs_control = |anomaly: &Anomaly| !matches!(anomaly, Anomaly::OnEachInstance(_));
+
+    // If each instance notes that it has started, but only one does the work, they have a lock.
+    let doubled = Vec::from_iter(suspects.iter().map(|(job, _)| *job));
+    suspects.retain(|(job, anomaly)| {
+        let own = &days.jobs[*job];
+        let mut others = days.jobs.iter().enumerate().filter(|(it, _)| !doubled.contains(it));
+        needs_control(anomaly) || own.is_side_effect || !others.any(|(_, it)| it.runs_with(own))
+    });
+
     let [before, after] = change.offsets;
     suspects.retain(|(_, anomaly)| before != after || !needs_control(anomaly));
     suspects.retain(|&(job, anomaly)| {
