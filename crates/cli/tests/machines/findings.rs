@@ -11,6 +11,7 @@ use super::{SPLITBRAIN, folder, told};
 
 const TRIALS: &str = "sim system.toml --only-races";
 const PASSWORD: &str = "open-Sesame-77";
+const KEY: &str = "marmalade77";
 const SYSTEM: &str = r#"
 [machines]
 db = "postgres"
@@ -66,7 +67,7 @@ fn an_accepted_payment_race_does_not_hide_a_stock_race_on_the_same_route() {
     accept(&here, &payment, "already covers");
 
     let (stock, text) = failure(&here);
-    assert_eq!(stock["accept"]["data"], json!(["stock"]), "{text}");
+    assert_eq!(stock["accept"]["data"], json!(["stock.available"]), "{text}");
     assert!(text.contains("> 28  sql.execute(\"update stock set available"), "{text}");
     assert!(text.contains("product='jasmine-tea'") && text.contains("warehouse='rotterdam'"));
 
@@ -81,6 +82,7 @@ fn club(test: &str, orders: &str) -> PathBuf {
         env = {{ ORDERS = "{orders}", FIXED = "0" }}
         machines.app = "/usr/bin/python3 club.py serve"
         setup.seed = "/usr/bin/python3 club.py seed"
+        clients.member.headers.X-Club-Key = "{KEY}"
         clients.member.requests = [
             {{ get = "{{app}}/", capture.csrf = "input csrf" }},
             {{ post = "{{app}}/login", form = {{ csrf = "{{csrf}}", password = "{PASSWORD}" }} }},
@@ -102,7 +104,7 @@ fn reproduce(here: &Path, fixed: &str, options: &[&str]) -> (i32, String) {
         let mut python = Command::new("/usr/bin/python3");
         let variables =
             [("ORDERS", "orders"), ("FIXED", fixed), ("PORT", "0"), ("RACE_PASSWORD", PASSWORD)];
-        python.args(words).envs(variables).current_dir(here);
+        python.args(words).envs(variables).env("RACE_X_CLUB_KEY", KEY).current_dir(here);
         python
     };
     if !here.join("club.db").exists() {
@@ -129,7 +131,8 @@ fn an_exported_script_shows_a_race_natively_until_it_is_fixed() {
 
     check(&here, "convert latest --to markdown -o report.md", 0, &[]);
     let report = read(here.join("report.md"));
-    assert!(report.contains("python3 reproduce.py URL"), "{report}");
+    assert!(report.contains("CLUB_KEY=VALUE python3 reproduce.py URL --sql"), "{report}");
+    assert!(!report.contains(KEY), "{report}");
     assert!(report.lines().take(48).any(|line| line == "## Details"), "{report}");
 
     let sql = ["--sql", "sqlite3 club.db"];

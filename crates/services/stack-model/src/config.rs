@@ -53,6 +53,7 @@ mod topology;
 pub mod tree;
 mod vacuous;
 
+pub use accepted::Damage;
 pub use builtin::{
     AS_NUMBER, Builtin, GENERATED_IDS, Received, Request, RequestList, Selector, Stub,
     variable_values,

@@ -9,22 +9,41 @@ use super::model::{Accepted, System};
 use crate::messages::http::names_call;
 use crate::recipe::fault::FindingKind;
 
+/// What a race has damaged: tables, keys, calls, and columns such as `products.stock`.
+#[derive(Clone, Copy)]
+pub struct Damage<'a> {
+    pub data: &'a BTreeSet<String>,
+    /// Whether an entry that lists more data covers it too. A double click damages more or less,
+    /// depending on its timing. Two users who damage a part of the same data are another bug.
+    pub may_be_partial: bool,
+}
+
+impl Damage<'_> {
+    fn is_covered_by(self, listed: &[String]) -> bool {
+        let covers = |entry: &str, name: &str| {
+            name.strip_prefix(entry).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        };
+
+        let is_listed = |name: &String| listed.iter().any(|entry| covers(entry, name));
+        let is_damaged = |entry: &String| self.data.iter().any(|name| covers(entry, name));
+        self.data.iter().all(is_listed) && (self.may_be_partial || listed.iter().all(is_damaged))
+    }
+}
+
 impl System {
-    /// The entry that accepts a finding at this call, machine or request. For a race, `data` is
-    /// what it has damaged, if that is known.
+    /// The entry that accepts a finding at this call, machine or request.
     pub fn acceptance(
         &self,
         kind: &FindingKind,
         location: Option<&str>,
-        data: Option<&BTreeSet<String>>,
+        damage: Option<Damage<'_>>,
     ) -> Option<&Accepted> {
         self.accepted.iter().find(|entry| {
             let is_same_check = entry.kind.check.is_none() || entry.kind.check == kind.check;
             let is_here = |at: &String| location.is_some_and(|location| names_call(at, location));
             let is_same_place = entry.at.is_empty() || entry.at.iter().any(is_here);
-            let is_listed = |name: &String| entry.data.contains(name);
             let is_same_data =
-                entry.data.is_empty() || data.is_some_and(|data| data.iter().all(is_listed));
+                entry.data.is_empty() || damage.is_some_and(|it| it.is_covered_by(&entry.data));
 
             entry.kind.id == kind.id && is_same_check && is_same_place && is_same_data
         })
@@ -116,16 +135,19 @@ mod tests {
     #[test]
     fn an_entry_with_data_accepts_no_damage_to_other_data() {
         let text = "machines.app = 'x'\nclients.c = 'x'\naccepted.a = { reason = 'r', \
-                    finding = 'RACE-DATA', at = 'POST /buy', data = ['orders', 'payments'] }";
+                    finding = 'RACE-DATA', at = 'POST /buy', data = ['payments', 'teas.stock'] }";
         let system = parse(text).unwrap();
-        let accepts = |names: Option<&[&str]>| {
-            let data = names.map(|names| names.iter().map(ToString::to_string).collect());
-            system.acceptance(&system.accepted[0].kind, Some("POST /buy"), data.as_ref()).is_some()
-        };
+        let find = |damage| system.acceptance(&system.accepted[0].kind, Some("POST /buy"), damage);
+        assert!(find(None).is_none());
 
-        assert!(accepts(Some(&["payments"])));
-        assert!(!accepts(Some(&["payments", "stock"])));
-        assert!(!accepts(None));
+        let accepts = |names: &str, may_be_partial| {
+            let data = &names.split(' ').map(String::from).collect();
+            let damage = Some(super::Damage { data, may_be_partial });
+            system.acceptance(&system.accepted[0].kind, Some("POST /buy"), damage).is_some()
+        };
+        assert!(accepts("payments.amount", true) && accepts("payments teas.stock", false));
+        assert!(!accepts("payments teas.views", true) && !accepts("payments_due", true));
+        assert!(!accepts("teas.stock", false));
     }
 
     #[test]

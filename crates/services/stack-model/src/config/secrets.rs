@@ -16,7 +16,7 @@ use super::context::Context;
 use super::login::Login;
 use super::model::{Program, System};
 use super::template::{Own, Placeholder, Template};
-use crate::text::secrets::{Secrets, is_unmistakable};
+use crate::text::secrets::{Secrets, is_secret_name, is_unmistakable};
 
 /// `text` is the content of the file. `declared` has the project's env files, and what its Compose
 /// file and builds declare.
@@ -44,6 +44,7 @@ pub fn collect(system: &mut System, text: &str, mut declared: Declared) {
     }
     for client in &system.programs {
         declare_recorded(client, &mut secrets);
+        declare_headers(client, &mut secrets);
     }
     // These are compared with the names of calls, which are redacted.
     let locations = system.accepted.iter_mut().map(|it| &mut it.at);
@@ -55,6 +56,18 @@ pub fn collect(system: &mut System, text: &str, mut declared: Declared) {
         }
     }
     system.secrets = secrets;
+}
+
+/// Adds the keys that a client spells out in headers such as `X-Shop-Key`.
+fn declare_headers(client: &Program, secrets: &mut Secrets) {
+    let Some(Builtin::Client(list)) = &client.builtin else { return };
+
+    for (name, value) in list.requests.iter().flat_map(|request| &request.content.headers) {
+        let is_key = is_secret_name(name) && !name.to_lowercase().contains("idempoten");
+        if is_key && is_unmistakable(value) && !value.contains('{') {
+            secrets.declare(value);
+        }
+    }
 }
 
 /// Adds the env files of the host programs that run outside the project.

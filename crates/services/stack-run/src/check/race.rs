@@ -30,6 +30,7 @@ pub struct Race {
     pub at: String,
     /// The names of the tables and calls that it has damaged, which `[accepted]` refers to as well.
     pub data: BTreeSet<String>,
+    pub has_two_users: bool,
     pub pattern: Pattern,
     pub harm: Harm,
     /// Whether each call belongs to A (0) or B (1).
@@ -39,8 +40,15 @@ pub struct Race {
     pub differences: Vec<Contrast>,
     /// The columns that have ended up wrong, in lowercase.
     pub columns: BTreeSet<String>,
-    /// A Python script that shows it against the running application.
-    pub script: Option<String>,
+    pub script: Option<Script>,
+}
+
+/// A Python script that shows a race against the running application.
+#[derive(Clone)]
+pub struct Script {
+    pub text: String,
+    /// The command that runs it, with capitals for what its user must fill in.
+    pub usage: String,
 }
 
 /// What a race does to the people who use the service, starting with the worst.

@@ -12,6 +12,32 @@ use super::step::Step;
 use super::tables::Table;
 use crate::record::snapshot::words;
 
+/// The words, without a plural's `s`, for tables and columns that hold money or stock.
+const AMOUNTS: [&str; 22] = [
+    "allocated",
+    "amount",
+    "balance",
+    "booking",
+    "cent",
+    "charge",
+    "coupon",
+    "credit",
+    "inventory",
+    "invoice",
+    "ledger",
+    "order",
+    "paid",
+    "payment",
+    "payout",
+    "price",
+    "quantity",
+    "refund",
+    "seat",
+    "stock",
+    "total",
+    "voucher",
+];
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Bookkeeping {
     /// Sessions, or a cache.
@@ -21,6 +47,11 @@ pub(crate) enum Bookkeeping {
 }
 
 pub(crate) fn classify(table: &Table, tables: &[Table], steps: &[Step]) -> Option<Bookkeeping> {
+    // A ledger is used like a log, and a welcome voucher like a session.
+    if table.column_names().any(is_amount_column) {
+        return None;
+    }
+
     if holds_sessions(table, steps)
         && !table.has_column(&["pass"])
         && !is_referred_to(table, tables)
@@ -105,6 +136,14 @@ pub(crate) fn forget(steps: &mut [Step], names: &BTreeSet<String>) {
         let stores_data = step.stores.is_empty() || !step.stores.is_subset(names);
         step.writes = has_facts || !step.is_read && stores_data;
     }
+}
+
+pub(super) fn is_amount(word: &str) -> bool {
+    AMOUNTS.contains(&word.trim_end_matches('s'))
+}
+
+pub(super) fn is_amount_column(name: &str) -> bool {
+    !name.to_lowercase().ends_with("id") && words(name).iter().any(|word| is_amount(word))
 }
 
 /// Whether a name suggests attempts rather than results: `audit_log` or `django_session`, but not

@@ -73,6 +73,13 @@ impl Difference {
         calls.next().map(|(_, name)| name.as_str())
     }
 
+    /// Whether the right number of rows were inserted, but with other values.
+    pub(crate) fn has_only_wrong_new_rows(&self) -> bool {
+        !self.wrong_columns.is_empty()
+            && self.surplus.is_empty()
+            && self.subjects.iter().all(|(kind, _)| *kind == FactKind::Inserted)
+    }
+
     /// Is the same for another trial that differs in the same way.
     pub(crate) fn fingerprint(&self, trial: &Trial) -> u64 {
         Fingerprint::of(&(self.id, &self.subjects, &self.surplus, trial.statuses())).0

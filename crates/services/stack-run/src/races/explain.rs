@@ -11,7 +11,7 @@ use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, St
 
 use super::compare::{Difference, RESPONSES, status_text};
 use super::effects::repetition;
-use super::facts::FactKind;
+use super::facts::{FactKind, Subject};
 use super::harm;
 use super::points::{Cut, Stage};
 use super::trial::{A, B, Trial};
@@ -207,6 +207,7 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
     Race {
         at: at.into(),
         data: damaged_data(record, trial, difference),
+        has_two_users: pair.kind.has_two_users(),
         pattern: pattern(record, pair, trial, difference)
             .for_store(store(record, trial, difference)),
         harm: harm(record, pair, trial, difference),
@@ -218,17 +219,22 @@ fn race(record: &Record, pair: &Pair, at: &str, trial: &Trial, difference: &Diff
     }
 }
 
-/// The tables and calls that differ, or the statement behind an error. A later read only counts if
-/// nothing else shows the damage.
+/// The tables, updated columns and calls that differ, or the statement behind an error. A later
+/// read only counts if nothing else shows the damage.
 pub(crate) fn damaged_data(
     record: &Record,
     trial: &Trial,
     difference: &Difference,
 ) -> BTreeSet<String> {
+    let parts = |(kind, name): &Subject| {
+        let columns = difference.wrong_columns.iter().filter(|(table, _)| table == name);
+        let columns = Vec::from_iter(columns.map(|(_, column)| format!("{name}.{column}")));
+        if *kind == FactKind::Updated && !columns.is_empty() { columns } else { vec![name.clone()] }
+    };
     let names = |are_reads: bool| {
         let subjects = difference.subjects.iter();
         let subjects = subjects.filter(|(kind, _)| (*kind == FactKind::Read) == are_reads);
-        set_of(subjects.map(|(_, name)| name.clone()))
+        set_of(subjects.flat_map(parts))
     };
 
     let mut data = names(false);
@@ -406,6 +412,7 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         _ if !is_same_row && (has_surplus(FactKind::Updated) || has_surplus(FactKind::Deleted)) => {
             Pattern::WRITE_SKEW
         }
+        _ if difference.has_only_wrong_new_rows() => Pattern::CHECK_THEN_ACT,
         _ if difference.error.is_some() || first.is_none() => Pattern::CHECK_THEN_ACT,
         _ if calls().next().is_some() && calls().all(is_redis) => Pattern::LOST_UPDATE,
         _ if overwrites_its_read(record, trial) => Pattern::LOST_UPDATE,
@@ -449,7 +456,9 @@ fn key_calls(record: &Record, trial: &Trial, difference: &Difference) -> Vec<Cal
     // A write that matched nothing makes no sense without the one that got there first.
     let is_empty = |id: &CallId| {
         let call = &calls[*id];
-        call.has_succeeded() && call.effect() == DataEffect::Unchanged
+        call.has_succeeded()
+            && call.effect() == DataEffect::Unchanged
+            && !difference.has_only_wrong_new_rows()
     };
     if let Some((loser, winner)) = all().filter(is_empty).find_map(|loser| {
         Some((

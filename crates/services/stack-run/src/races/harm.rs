@@ -2,37 +2,11 @@
 
 use splitbrain_stack_model::recipe::pair::{Pair, Start};
 
-use super::bookkeeping::sounds_like_bookkeeping;
+use super::bookkeeping::{is_amount, is_amount_column, sounds_like_bookkeeping};
 use super::compare::Difference;
 use super::facts::FactKind;
 use crate::check::race::{Harm, RACE_BURST};
 use crate::record::snapshot::words;
-
-/// The words, without a plural's `s`, for tables and columns that hold money or stock.
-const AMOUNTS: [&str; 22] = [
-    "allocated",
-    "amount",
-    "balance",
-    "booking",
-    "cent",
-    "charge",
-    "coupon",
-    "credit",
-    "inventory",
-    "invoice",
-    "ledger",
-    "order",
-    "paid",
-    "payment",
-    "payout",
-    "price",
-    "quantity",
-    "refund",
-    "seat",
-    "stock",
-    "total",
-    "voucher",
-];
 
 /// `is_checked` says whether the requests read one of the tables that differ.
 pub(super) fn of(pair: &Pair, difference: &Difference, is_checked: bool) -> Harm {
@@ -73,7 +47,6 @@ pub(super) fn rank(name: &str, difference: &Difference) -> (bool, bool) {
 }
 
 fn holds_amounts(table: &str, difference: &Difference) -> bool {
-    let is_amount = |word: &String| AMOUNTS.contains(&word.trim_end_matches('s'));
     let has_wrong_rows = difference.subjects.iter().any(|subject| {
         subject.1 == table
             && (subject.0 == FactKind::Updated || difference.surplus.contains(subject))
@@ -81,7 +54,6 @@ fn holds_amounts(table: &str, difference: &Difference) -> bool {
     let mut columns = difference.wrong_columns.iter().filter(|(name, _)| name == table);
 
     has_wrong_rows
-        && (words(table).last().is_some_and(is_amount)
-            || columns
-                .any(|(_, column)| !column.ends_with("id") && words(column).iter().any(is_amount)))
+        && (words(table).last().is_some_and(|word| is_amount(word))
+            || columns.any(|(_, column)| is_amount_column(column)))
 }

@@ -19,6 +19,7 @@ use super::facts::FactKind;
 use super::tables::Table;
 use super::trial::Trial;
 use super::vary::SERIAL;
+use crate::check::race::Script;
 use crate::record::bare;
 use secrets::{MovedSecrets, has_secret};
 
@@ -72,7 +73,7 @@ pub(crate) fn write(
     finding: &str,
     trial: &Trial,
     difference: &Difference,
-) -> Option<String> {
+) -> Option<Script> {
     let mut queries = queries(source.tables, difference);
     queries.retain(|_| difference.error.is_none());
     let watch = watch(difference, !queries.is_empty());
@@ -91,6 +92,7 @@ pub(crate) fn write(
 
     let needs_reads = !difference.wrong_fields.is_empty() || difference.error.is_some();
     let error = difference.error.as_ref().map(|it| format!(r"(^|and )(50[024]|{})\b", it.status));
+    let needs_sql = watch.is_none() || !source.edits.is_empty();
     let needs_reset = !source.edits.is_empty()
         || matches!(source.pair.start, Start::Initial | Start::RepeatedFromSetup(_));
 
@@ -107,11 +109,20 @@ pub(crate) fn write(
         ("queries", json!(queries)),
         ("ids", json!(BTreeSet::from_iter(names.ids.values()))),
         ("variables", json!(names.variables)),
-        ("needs_sql", json!(u8::from(watch.is_none() || !source.edits.is_empty()))),
+        ("needs_sql", json!(u8::from(needs_sql))),
         ("needs_reset", json!(u8::from(needs_reset))),
     ];
     let lines = String::from_iter(plan.iter().map(|(key, value)| entry(key, value)));
-    Some(TEMPLATE.replace(EMPTY_PLAN, &format!("RACE: dict[str, Any] = {{\n{lines}}}")))
+    let text = TEMPLATE.replace(EMPTY_PLAN, &format!("RACE: dict[str, Any] = {{\n{lines}}}"));
+    Some(Script { text, usage: usage(&names, needs_sql, needs_reset) })
+}
+
+fn usage(names: &Names, needs_sql: bool, needs_reset: bool) -> String {
+    let mut words = Vec::from_iter(names.variables.iter().map(|name| format!("{name}=VALUE")));
+    words.push(format!("python3 {FILE}{}", " URL".repeat(names.services.len())));
+    words.extend(needs_sql.then(|| "--sql 'COMMAND THAT RUNS A QUERY'".into()));
+    words.extend(needs_reset.then(|| "--reset 'COMMAND THAT RESTORES THE DATA'".into()));
+    words.join(" ")
 }
 
 /// JSON without booleans and nulls is also Python. Each request gets a line.
@@ -162,7 +173,7 @@ impl Names {
     fn step(&mut self, system: &System, history: &[Sent]) -> Option<Value> {
         let (sent, earlier) = history.split_last()?;
         let mut values = sent.values.clone();
-        let request = self.secrets.move_out(sent.request.as_ref()?, &mut values)?;
+        let request = self.secrets.move_out(system, sent.request.as_ref()?, &mut values)?;
 
         let replacements = values
             .iter()

@@ -153,6 +153,10 @@ impl Table {
         self.columns.iter().any(|column| words(&column.name).windows(stems.len()).any(matches))
     }
 
+    pub(crate) fn column_names(&self) -> impl Iterator<Item = &str> {
+        self.columns.iter().map(|column| column.name.as_str())
+    }
+
     /// What has happened to the rows since an earlier reading.
     pub(crate) fn changes(&self, system: &System, before: &Rows, ids: &Ids) -> Vec<Fact> {
         let keyed = |line: &String| {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::config::{Damage, System};
 use splitbrain_stack_model::recipe::fault::{Fault, FindingKind};
 use splitbrain_stack_model::text::secrets::HIDDEN;
 use splitbrain_stack_run::check::Failure;
@@ -54,7 +54,8 @@ impl Acceptance {
     pub(crate) fn existing<'a>(&self, system: &'a System) -> Option<&'a str> {
         let kind = FindingKind { id: self.finding.clone(), check: self.check.clone() };
         let data = Some(&self.data).filter(|data| !data.is_empty());
-        Some(&system.acceptance(&kind, self.at.as_deref(), data)?.name)
+        let damage = data.map(|data| Damage { data, may_be_partial: false });
+        Some(&system.acceptance(&kind, self.at.as_deref(), damage)?.name)
     }
 
     /// The entry as a TOML table, under a name that the file doesn't use yet.

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_stack_model::config::{Accepted, System};
+use splitbrain_stack_model::config::{Accepted, Damage, System};
 use splitbrain_stack_model::recipe::fault::{Fault, FindingKind, Recipe};
 use splitbrain_stack_run::check::Failure;
 use splitbrain_stack_run::run::RunResult;
@@ -58,8 +58,9 @@ pub(crate) fn accepted<'a>(
 
 /// The entry that accepts a race.
 pub(crate) fn accepted_race<'a>(system: &'a System, failure: &Failure) -> Option<&'a Accepted> {
-    let data = failure.race.as_ref().map(|race| &race.data);
-    system.acceptance(&failure.kind(system), failure.race_at(), data)
+    let race = failure.race.as_ref();
+    let damage = race.map(|race| Damage { data: &race.data, may_be_partial: !race.has_two_users });
+    system.acceptance(&failure.kind(system), failure.race_at(), damage)
 }
 
 /// The further findings of a run's checks that no entry accepts, with their secrets redacted.

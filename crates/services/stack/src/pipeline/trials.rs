@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError, mpsc};
 
-use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::config::{Damage, System};
 use splitbrain_stack_model::recipe::fault::{FindingKind, Recipe};
 use splitbrain_stack_model::recipe::observers::Observers;
 use splitbrain_stack_model::recipe::pair::{Selection, Suspect};
@@ -343,5 +343,8 @@ fn is_accepted(system: &System, sighting: &Sighting) -> bool {
     let kind = FindingKind { id: sighting.id.into(), check: None };
     let is_about_check = sighting.difference.is_none();
     let request = &sighting.suspect.requests[A];
-    !is_about_check && system.acceptance(&kind, Some(request), Some(&sighting.data)).is_some()
+
+    let may_be_partial = !sighting.suspect.pair.kind.has_two_users();
+    let damage = Damage { data: &sighting.data, may_be_partial };
+    !is_about_check && system.acceptance(&kind, Some(request), Some(damage)).is_some()
 }

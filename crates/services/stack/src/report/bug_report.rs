@@ -22,6 +22,7 @@ use splitbrain_stack_model::recipe::pair::PairKind;
 use splitbrain_stack_model::text::secrets::Secrets;
 use splitbrain_stack_model::time::duration;
 use splitbrain_stack_run::check::Failure;
+use splitbrain_stack_run::check::race::Script;
 use splitbrain_stack_run::races::script::FILE as SCRIPT_FILE;
 use splitbrain_stack_run::run::RunResult;
 use splitbrain_term::text::wrapped;
@@ -72,7 +73,7 @@ pub(super) fn render(
     let brief = report.redact_rows(key_events(&formatter, failure, KEY_ROWS));
 
     let versions = system.versions.get_or_init(|| Versions::find(system).markdown());
-    let script = report.script().map(|text| block("python", &text));
+    let script = report.script().map(|script| block("python", &script.text));
     let folded = [
         (SCRIPT_FILE, script.unwrap_or_default()),
         ("Test configuration", report.configuration()),
@@ -188,8 +189,8 @@ impl Report<'_> {
         block("text", &lines.join("\n"))
     }
 
-    fn script(&self) -> Option<String> {
-        self.failure.race.as_ref()?.script.clone()
+    fn script(&self) -> Option<&Script> {
+        self.failure.race.as_ref()?.script.as_ref()
     }
 
     fn redact_rows(&self, mut rows: Vec<Row>) -> Vec<Row> {
@@ -338,11 +339,11 @@ impl Report<'_> {
     }
 
     fn steps(&self) -> String {
-        if self.script().is_some() {
+        if let Some(script) = self.script() {
             return format!(
-                "Start the application with test data, save the script below, and run `python3 \
-                 {SCRIPT_FILE} URL`. It sends the two requests at once, and says how often that \
-                 shows the race.\n\n"
+                "Start the application with test data, save the script below, and run {}. It \
+                 sends the two requests at once, and says how often that shows the race.\n\n",
+                span(&script.usage)
             );
         }
 

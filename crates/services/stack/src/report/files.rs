@@ -112,8 +112,8 @@ pub fn save(directory: &Path, verdict: &Verdict<'_>, result: &RunResult) -> io::
     if let Some(report) = bug_report::render(verdict, recipe.as_ref(), &log) {
         write_file(&directory.join(bug_report::FILE), &report)?;
     }
-    if let Some(text) = result.failure.as_ref().and_then(|it| it.race.as_ref()?.script.as_ref()) {
-        write_file(&directory.join(script::FILE), text)?;
+    if let Some(it) = result.failure.as_ref().and_then(|it| it.race.as_ref()?.script.as_ref()) {
+        write_file(&directory.join(script::FILE), &it.text)?;
     }
     if let Some(recipe) = recipe {
         write_json(&directory.join(RECIPE), &recipe)?;

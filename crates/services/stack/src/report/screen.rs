@@ -154,13 +154,26 @@ impl<'a> Screen<'a> {
     }
 
     /// The results of both runs, one above the other, followed by the pattern and its fix.
-    fn race(&self, Race { pattern, differences, .. }: &Race) -> Vec<String> {
+    fn race(&self, Race { pattern, differences, data, .. }: &Race) -> Vec<String> {
         let mut all = Vec::new();
         for difference in differences.iter().take(1) {
             for (label, lines) in contrast::lines(difference, self.columns - 2 - LABEL) {
                 all.extend(labelled(label, LABEL, lines));
             }
         }
+
+        let is_damaged = |name: &str| data.iter().any(|it| it.split('.').next() == Some(name));
+        let others = differences.iter().skip(1).filter(|it| is_damaged(&it.subject));
+        let others = others.map(|it| format!("{}: {}", it.subject, it.actual));
+        let others = Vec::from_iter(others).join("; ");
+        if !others.is_empty() {
+            all.extend(labelled(
+                "also wrong",
+                LABEL,
+                vec![shown(&others, self.columns - 2 - LABEL)],
+            ));
+        }
+
         all.extend(
             self.labelled("pattern", &format!("{}. To fix it, {}", pattern.name, pattern.fix)),
         );

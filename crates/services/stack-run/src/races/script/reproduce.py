@@ -152,7 +152,7 @@ def symptom(outcome: Outcome, keys: list[str], serial: list[Outcome]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=RACE["finding"].replace("%", "%%"))
     parser.add_argument("url", nargs=len(RACE["services"]), help=" and ".join(RACE["services"]))
-    parser.add_argument("--attempts", type=int, default=20)
+    parser.add_argument("--attempts", type=int, default=40)
     parser.add_argument("--sql", required=RACE["needs_sql"], help="such as 'psql -At URL -c'")
     parser.add_argument("--reset", required=RACE["needs_reset"], help="restores the test data")
     options = parser.parse_args()

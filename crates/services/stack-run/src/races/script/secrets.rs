@@ -23,13 +23,16 @@ impl MovedSecrets {
     /// Returns `None` if it has one that cannot be replaced.
     pub(super) fn move_out(
         &mut self,
+        system: &System,
         request: &Request,
         values: &mut BTreeMap<String, Value>,
     ) -> Option<Request> {
         let mut request = request.clone();
+        let declared = system.secrets.unmistakable("");
         let mut moved = |name: &str, value: &Value| {
             let text = bare(value);
-            if !is_secret(name, value) {
+            let is_declared = placeholders(&text).is_empty() && !declared.find(&text).is_empty();
+            if !is_secret(name, value) && !is_declared {
                 return None;
             }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use splitbrain_stack_model::collect::map_of;
+use splitbrain_stack_model::config::Damage;
 use splitbrain_stack_model::ids::CheckId;
 use splitbrain_stack_model::recipe::fault::FindingKind;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, RaceRun, Start, Suspect};
@@ -83,7 +84,8 @@ pub(super) fn accepted_data(
     let data = damaged_data(&driver.run.world.record, trial, difference);
     let [request, _] = driver.names(pair);
 
-    let entry = driver.run.system.acceptance(&kind, Some(&request), Some(&data))?;
+    let damage = Damage { data: &data, may_be_partial: !pair.kind.has_two_users() };
+    let entry = driver.run.system.acceptance(&kind, Some(&request), Some(damage))?;
     (!entry.data.is_empty()).then(|| entry.data.clone())
 }
 
