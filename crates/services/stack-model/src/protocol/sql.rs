@@ -67,7 +67,9 @@ impl Query {
 
     /// The start of the query, with these values in place of `$1`, `$2`, ...
     pub(super) fn display(&self, values: &[Option<String>], secrecy: Secrecy) -> String {
-        self.substitute(values, secrecy, TEXT_MAX)
+        // An ORM lists every column before the condition, which a report must show.
+        let has_condition = self.text.contains(" WHERE ") || self.text.contains(" where ");
+        self.substitute(values, secrecy, if has_condition { 6 * TEXT_MAX } else { TEXT_MAX })
     }
 
     /// The unredacted query, to be searched for passwords.

@@ -16,7 +16,8 @@ pub struct Doze {
 }
 
 impl Doze {
-    pub(crate) const SERVICE: Self = Self { period: 30 * SECOND, brief: 10 * SECOND };
+    /// Supervisors such as gunicorn kill a worker that has been silent for 30 seconds.
+    pub(crate) const SERVICE: Self = Self { period: 20 * SECOND, brief: 10 * SECOND };
     /// A SQL server only has timers for its own maintenance.
     pub(crate) const DATABASE: Self = Self { period: 3_600 * SECOND, brief: u64::MAX };
 
@@ -45,11 +46,16 @@ mod tests {
     #[test]
     fn only_a_brief_sleep_of_an_idle_machine_is_lengthened() {
         let wake = |due_ms, input_ms| {
-            Doze::SERVICE.postpone(due_ms * MS, 61 * SECOND, input_ms * MS, 20 * SECOND) / MS
+            Doze::SERVICE.postpone(due_ms * MS, 61 * SECOND, input_ms * MS, 10 * SECOND) / MS
         };
         assert_eq!(wake(61_500, 0), 70_000);
         assert_eq!(wake(70_001, 0), 70_001);
         assert_eq!(wake(61_050, 61_000), 61_050);
         assert_eq!(wake(75_000, 0), 75_000);
+    }
+
+    #[test]
+    fn a_heartbeat_comes_before_a_supervisor_gives_up() {
+        assert!(Doze::SERVICE.postpone(SECOND, 0, 0, 0) < 25 * SECOND);
     }
 }

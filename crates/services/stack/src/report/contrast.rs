@@ -21,12 +21,22 @@ pub(super) fn lines(contrast: &Contrast, columns: usize) -> [(&'static str, Vec<
 /// Replaces the fields that both texts have with an ellipsis.
 fn differences(own: &str, other: &str) -> String {
     let others = Vec::from_iter(parts(other).map(|(part, _)| part));
-    // If only one run has rows, their number is the difference, and the fields are just an example.
-    let has_rows = others.len() > 1;
+    let differs = |position: usize, part: &str| position > 0 && !others.contains(&part);
+    let has_own_field = parts(own).enumerate().any(|(position, (part, _))| differs(position, part));
+
+    let mut missing = others.iter().skip(1).filter(|part| !own.contains(**part));
+    if let Some((heading, _)) = own.split_once(" (").filter(|_| !has_own_field)
+        && let Some((name, _)) = missing.next().and_then(|part| part.split_once(['=', ' ']))
+    {
+        return format!("{heading} (…, but no {name})");
+    }
+
+    // If only the number of rows differs, the fields are just an example.
+    let are_examples = others.len() == 1 || !has_own_field;
     let mut text = String::new();
     for (position, (part, separator)) in parts(own).enumerate() {
         let is_needless =
-            position > 0 && if has_rows { others.contains(&part) } else { position > 2 };
+            if are_examples { position > 2 } else { position > 0 && !differs(position, part) };
         if !is_needless {
             text += &from_first_difference(part, &others);
         } else if let Some(earlier) = text.strip_suffix("…, ") {
@@ -80,5 +90,15 @@ mod tests {
         let [(_, actual), (_, serial)] = lines(&contrast, 66);
         assert_eq!(actual, ["order_lines: 1 new row (…, tags=…xxxxxxxxa, total=20)"]);
         assert_eq!(serial, ["order_lines: 1 new row (…, tags=…xxxxxxxxb, total=10)"]);
+    }
+
+    #[test]
+    fn a_row_without_a_value_of_its_own_still_says_something() {
+        let row = "(cart=7, name=tea, note=long, owner=3)";
+        let (one, two) = (format!("1 new row {row}"), format!("2 new rows {row}"));
+        assert_eq!(differences(&two, &one), "2 new rows (cart=7, name=tea, …)");
+
+        let with_time = one.replace("note", "due=noon, note");
+        assert_eq!(differences(&one, &with_time), "1 new row (…, but no due)");
     }
 }

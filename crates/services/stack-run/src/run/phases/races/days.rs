@@ -22,7 +22,7 @@ use crate::races::facts::FactKind;
 use crate::races::gaps::Gap;
 use crate::races::trial::{A, Trial};
 use crate::run::coordinator::Experiment;
-use crate::run::phases::waiting::doze;
+use crate::run::phases::waiting::doze_unless;
 use crate::run::result::Halt;
 
 const DAYS_BEFORE: u64 = 3;
@@ -208,12 +208,16 @@ fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Op
     let first = driver.run.world.record.calls.len();
     let end = change + DAYS_AFTER * 24 * HOUR;
     let time = end - driver.run.world.now();
-    let has_passed = doze(driver.run, time, CALLS_MAX);
+    let (time_used, limit) = (driver.run.environment.time_used, driver.max_time_used);
+    let has_passed = doze_unless(driver.run, time, CALLS_MAX, || time_used() >= limit);
     driver.end_trial(&mut trial);
     driver.switch_hooks(false);
     if !has_passed? {
-        let gap = "scheduled jobs over several days: the services make too many calls while idle";
-        driver.totals.not_tested.insert(gap.into());
+        let why = match driver.has_time() {
+            true => "the services make too many calls while idle",
+            false => "the time ran out; give the test more with --for",
+        };
+        driver.totals.not_tested.insert(format!("scheduled jobs over several days: {why}"));
         return Ok(None);
     }
     let record = &driver.run.world.record;
