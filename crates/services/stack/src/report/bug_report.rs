@@ -77,7 +77,7 @@ pub(super) fn render(
     let folded = [
         (SCRIPT_FILE, script.unwrap_or_default()),
         ("Test configuration", report.configuration()),
-        ("More events, with a diagram", report.more_events()),
+        ("More events, with a diagram", report.more_events(brief.len())),
         ("Event log", block("text", &report.redact(listing))),
     ];
     let folded = folded.iter().filter(|(_, body)| !body.is_empty());
@@ -86,10 +86,10 @@ pub(super) fn render(
     let sections = [
         ("Summary", report.summary()),
         ("Expected behaviour", report.expected()),
-        ("Timeline", events(&brief)),
+        ("Timeline", report.context() + &events(&brief)),
         ("Code", report.code()),
         ("How to reproduce", report.steps()),
-        ("Details", origin(verdict) + &report.context() + &folded),
+        ("Details", origin(verdict) + &folded),
         ("Lost changes", report.losses()),
         ("Versions", versions.clone()),
         ("Replay", recipe.map_or_else(String::new, |it| report.replay(it))),
@@ -298,13 +298,14 @@ impl Report<'_> {
         }
     }
 
-    fn more_events(&self) -> String {
+    fn more_events(&self, already_shown: usize) -> String {
         if self.rows.is_empty() {
             return String::new();
         }
 
         let diagram = diagram::mermaid(self.system, &self.result.record, &self.rows);
-        events(&self.rows) + &block("mermaid", &diagram)
+        let more = if self.rows.len() > already_shown { events(&self.rows) } else { String::new() };
+        more + &block("mermaid", &diagram)
     }
 
     fn losses(&self) -> String {
