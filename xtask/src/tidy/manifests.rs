@@ -114,7 +114,7 @@ const ARROWS: [(&str, &[&str]); 50] = [
     ),
     ("maelstrom", &["core", "sim", "checkers", "term", "process"]),
     ("machine", &["core", "maelstrom", "sim"]),
-    ("images", &["core"]),
+    ("images", &["core", "term"]),
     ("stack-model", &["histories", "core", "images", "machine", "proxy", "term", "text-file"]),
     (
         "stack-run",

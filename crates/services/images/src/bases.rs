@@ -1,4 +1,5 @@
-//! Keeps the result of an image's first layers, so that a rebuild only unpacks the layers after them.
+//! Keeps the result of an image's first layers, so that a rebuild only unpacks the layers after
+//! them.
 //!
 //! A base shares its files with the images through hard links. That is safe because the unpacker
 //! removes a file before it writes one.

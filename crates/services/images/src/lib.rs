@@ -6,7 +6,8 @@
 //!
 //! `compose` describes the services, and `store` gets an `image` for each. It asks the `engine` for
 //! an `archive`, whose layers `unpack` flattens. In splitbrain's own container, it asks the `host`
-//! instead, through a `link`. `context`, `partial` and `bases` spare a rebuild what has not changed.
+//! instead, through a `link`. `context`, `partial` and `bases` spare a rebuild what has not
+//! changed.
 
 #![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(clippy::disallowed_methods, reason = "this crate runs programs and keeps a cache")]

@@ -9,7 +9,7 @@ use splitbrain_stack_model::collect::set_of;
 use super::facts::{Fact, FactKind};
 use super::objects::has_credentials;
 use super::step::Step;
-use super::tables::Table;
+use super::tables::{Bookkeeping, Table};
 use crate::record::snapshot::words;
 
 /// The words, without a plural's `s`, for tables and columns that hold money or stock.
@@ -37,14 +37,6 @@ const AMOUNTS: [&str; 22] = [
     "total",
     "voucher",
 ];
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Bookkeeping {
-    /// Sessions, or a cache.
-    Sessions,
-    /// A log of the requests, or of a timer.
-    Log,
-}
 
 pub(crate) fn classify(table: &Table, tables: &[Table], steps: &[Step]) -> Option<Bookkeeping> {
     // A ledger is used like a log, and a welcome voucher like a session.

@@ -499,8 +499,8 @@ fn sets_wrong_column(write: &Call, difference: &Difference) -> bool {
     !has_extra_row && columns.any(|(_, column)| names.contains(column.to_lowercase().as_str()))
 }
 
-/// One side's last write of a wrong value to a table, or else its first, with the read before it and the
-/// commit after it. If it never read the table, its second write may explain a deadlock.
+/// One side's last write of a wrong value to a table, or else its first, with the read before it
+/// and the commit after it. If it never read the table, its second write may explain a deadlock.
 fn accesses(
     record: &Record,
     ids: &[CallId],

@@ -9,15 +9,14 @@ mod secrets;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
-use splitbrain_stack_model::config::{AS_NUMBER, GENERATED_IDS, Request, System};
-use splitbrain_stack_model::ids::ConnectionId;
+use splitbrain_stack_model::config::{AS_NUMBER, GENERATED_IDS, System};
 use splitbrain_stack_model::messages::http::{CookieJar, Reader};
 use splitbrain_stack_model::recipe::pair::{Pair, Start};
 
 use super::compare::Difference;
 use super::facts::FactKind;
 use super::tables::Table;
-use super::trial::Trial;
+use super::trial::{Sent, Trial};
 use super::vary::SERIAL;
 use crate::check::race::Script;
 use crate::record::bare;
@@ -31,19 +30,6 @@ const EMPTY_PLAN: &str = "RACE: dict[str, Any] = {}";
 const USUAL_HEADERS: [&str; 3] = ["connection", "content-length", "user-agent"];
 /// A placeholder is rendered as this number plus its position, which needs no escapes anywhere.
 const MARKS: u64 = 7_770_001_230_000;
-
-/// A request that a trial has sent.
-#[derive(Clone)]
-pub(crate) struct Sent {
-    pub(crate) connection: ConnectionId,
-    /// Is the same for the users who share a session.
-    pub(crate) user: u64,
-    /// A webhook has none.
-    pub(crate) request: Option<Request>,
-    pub(crate) values: BTreeMap<String, Value>,
-    pub(crate) captured: BTreeMap<String, Value>,
-    pub(crate) is_rejected: bool,
-}
 
 /// What a script needs besides its trial.
 pub(crate) struct Source<'a> {

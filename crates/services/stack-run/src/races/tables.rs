@@ -19,7 +19,6 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::{Dialect, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
 
-use super::bookkeeping::Bookkeeping;
 use super::facts::{Fact, FactKind, Ids, Row, without};
 use super::outline::TableOutline;
 use crate::record::snapshot::words;
@@ -34,6 +33,15 @@ pub(crate) struct Location {
     /// The name of a PostgreSQL database, or the path of a SQLite file. One connection reaches all
     /// of MySQL's databases, so those have none.
     pub(crate) database: Option<String>,
+}
+
+/// Why a table may rightly differ between two trials.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Bookkeeping {
+    /// Sessions, or a cache.
+    Sessions,
+    /// A log of the requests, or of a timer.
+    Log,
 }
 
 pub struct Table {

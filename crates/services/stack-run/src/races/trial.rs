@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use splitbrain_core::SharedSort;
-use splitbrain_stack_model::ids::{CallId, ProgramId};
+use splitbrain_stack_model::config::Request;
+use splitbrain_stack_model::ids::{CallId, ConnectionId, ProgramId};
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Suspect};
 
 use super::effects::Effect;
@@ -13,13 +15,25 @@ use super::facts::Fact;
 use super::gaps::Gaps;
 use super::outline::Outline;
 use super::points::{self, Cut, Point, Stage};
-use super::script::Sent;
 use crate::check::race::{Harm, RACE_ERROR};
 use crate::record::Record;
 use crate::record::footprint::Footprint;
 
 pub const A: usize = 0;
 pub const B: usize = 1;
+
+/// A request that a trial has sent.
+#[derive(Clone)]
+pub(crate) struct Sent {
+    pub(crate) connection: ConnectionId,
+    /// Is the same for the users who share a session.
+    pub(crate) user: u64,
+    /// A webhook has none.
+    pub(crate) request: Option<Request>,
+    pub(crate) values: BTreeMap<String, Value>,
+    pub(crate) captured: BTreeMap<String, Value>,
+    pub(crate) is_rejected: bool,
+}
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Schedule {

@@ -2,7 +2,7 @@
 
 use std::cell::OnceCell;
 use std::path::PathBuf;
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
@@ -86,10 +86,7 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
     let (begin, session) = (Instant::now(), Session::here(options.json));
     let status = StatusLine::new(options, session.progress);
     status.set("getting the programs ready");
-    let mut system = status.during(&0.into(), || config::read(&options.file))?;
-    system.longest_fault *= u64::from(options.stretch);
-    system.recovery =
-        options.recovery.map_or(Ok(system.recovery), |it| it.as_nanos().try_into())?;
+    let system = status.during(&0.into(), || read_system(options))?;
     let fixed = options.fixed_faults(&system)?;
     let suite = Suite::load(&system, options)?;
     let (mut runner, mut setup_logs) = (new_runner(&system, options, stop)?, LogFiles::new());
@@ -110,16 +107,12 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
             if options.budget.is_default { Instant::now() } else { begin + before.elapsed() };
         status.set_deadline(options.time_limit().map(|limit| begin + limit));
         runner.faults.store(0, Relaxed);
-        let races_end = OnceLock::new();
-        let races_end = &|| {
-            let share = || Some(Instant::now() + options.time_for_races(begin.elapsed())?);
-            *races_end.get_or_init(share)
-        };
+        let races_end = &LazyLock::new(|| races_end(options, begin));
         let pipeline = Pipeline {
             system: &system,
             options,
             execute: &|recipe, mode, monitor| {
-                execute(&runner, options, races_end, recipe, mode, monitor)
+                execute(&runner, options, &|| **races_end, recipe, mode, monitor)
             },
             clock: &|| {
                 if stop.load(Relaxed) { Clock::Interrupted } else { options.clock(begin.elapsed()) }
@@ -148,6 +141,19 @@ fn run_test(options: &Options, stop: &AtomicBool) -> Result<u8> {
         Junit::of_verdict(&verdict, run.as_deref().and_then(run_number)).save(path)?;
     }
     Ok(status)
+}
+
+fn read_system(options: &Options) -> Result<System> {
+    let mut system = config::read(&options.file)?;
+    system.longest_fault *= u64::from(options.stretch);
+    system.recovery =
+        options.recovery.map_or(Ok(system.recovery), |it| it.as_nanos().try_into())?;
+    Ok(system)
+}
+
+/// When trials that start now must end.
+fn races_end(options: &Options, begin: Instant) -> Option<Instant> {
+    Some(Instant::now() + options.time_for_races(begin.elapsed())?)
 }
 
 /// Runs a recipe with the observers and the time limit that the options ask for.

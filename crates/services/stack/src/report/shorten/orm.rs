@@ -65,8 +65,8 @@ impl<'a> Statement<'a> {
         (self.verb, self.table, self.values.len()) == (other.verb, other.table, other.values.len())
     }
 
-    /// The longest version that fits, or else the shortest. That has the values for `columns`, those
-    /// in which a similar statement differs, and those that a read has looked for.
+    /// The longest version that fits, or else the shortest. That has the values for `columns`,
+    /// those in which a similar statement differs, and those that a read has looked for.
     pub(super) fn fit(&self, others: &[Self], columns: &[String], room: usize) -> String {
         let telling = Vec::from_iter(self.values.iter().copied().filter(|value| !is_noise(value)));
 
@@ -119,7 +119,8 @@ fn only_follows_keys(joins: &str) -> bool {
     };
     let is_plain = |condition: &str| {
         let condition = &condition[..first_join(condition).unwrap_or(condition.len())];
-        matches!(Vec::from_iter(condition.split_whitespace())[..], [one, "=", other] if is_column(one) && is_column(other))
+        let words = Vec::from_iter(condition.split_whitespace());
+        matches!(words[..], [one, "=", other] if is_column(one) && is_column(other))
     };
     joins.contains(" ON ") && joins.split(" ON ").skip(1).all(is_plain)
 }
