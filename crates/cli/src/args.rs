@@ -111,6 +111,7 @@ pub(crate) enum Command {
                             splitbrain init --database ../mydb\n  \
                             splitbrain init system.toml\n  \
                             splitbrain init system.toml --record\n  \
+                            splitbrain init system.toml --record -- npx playwright test\n  \
                             splitbrain init demos/clusters   # etcd, Redis and PostgreSQL examples")]
     Init {
         /// The directory to create. If the name ends in .toml, a system.toml is drafted from your

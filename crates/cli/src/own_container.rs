@@ -114,7 +114,7 @@ impl OwnContainer {
         let shares = Shares::of(&self.file, &self.outline, job)?;
         let image = OwnImage::get(self.engine).map_err(|why| self.not_started(&why))?;
 
-        let server = Arc::new(Server::new(self.engine, shares, self.advice()));
+        let server = Arc::new(Server::new(self.engine, shares, self.advice(), job.tests.clone()));
         let running = self.start(&image, &server).map_err(|why| self.not_started(&why))?;
 
         let mut exec = Command::new(self.engine.name());

@@ -15,7 +15,7 @@ use splitbrain_stack::{
     Budget, Fault, FaultKind, Options, RacePart, Races, ReplayAction, ReplayOptions,
     parse_injection, parse_scenarios,
 };
-use splitbrain_stack_init::{ClientOptions, ClientSource, Programs};
+use splitbrain_stack_init::{ClientOptions, ClientSource, Programs, SuiteOptions};
 use splitbrain_stack_model::config;
 use splitbrain_term::{Interrupt, write_out};
 
@@ -38,29 +38,36 @@ pub(crate) fn init(file: &Path, asked: NewClient) -> Result<u8> {
     if asked.rules {
         return invite_rules(file);
     }
+    if let Some(skills) = &asked.skill {
+        return splitbrain_stack_init::add_skill(file, skills.as_deref());
+    }
 
-    let NewClient {
-        record,
-        har,
-        openapi,
-        secret,
-        client,
-        machine,
-        port,
-        origin,
-        real_time,
-        host,
-        ..
-    } = asked;
-    let programs = if host { Programs::Host } else { Programs::Auto };
+    let NewClient { record, tests, har, openapi, secret, client, machine, port, origin, .. } =
+        asked;
+    let programs = if asked.host { Programs::Host } else { Programs::Auto };
     let source = match (har, openapi) {
+        (_, openapi) if !tests.is_empty() => ClientSource::Suite(SuiteOptions {
+            command: tests,
+            port,
+            openapi,
+            only_checks: asked.check,
+        }),
         (Some(file), _) => ClientSource::Har { file, origin },
-        (_, Some(path)) => ClientSource::OpenApi(path),
+        (_, Some(path)) => {
+            let is_alone = !record && port.is_none() && secret.is_empty();
+            ensure!(
+                is_alone,
+                "--openapi only takes --record, --port or --secret along with a test command"
+            );
+            ClientSource::OpenApi(path)
+        }
         _ if record => ClientSource::Record { port },
         _ if secret.is_empty() => return draft(file, &programs),
         _ => return move_secrets(file, client.as_deref(), &secret),
     };
-    let options = ClientOptions { source, client, machine, is_real: real_time, secrets: secret };
+
+    let options =
+        ClientOptions { source, client, machine, is_real: asked.real_time, secrets: secret };
     add_client(file, &programs, options)
 }
 
@@ -97,24 +104,33 @@ fn add_client(file: &Path, programs: &Programs, mut options: ClientOptions) -> R
     if !options.is_real
         && let Some(container) = OwnContainer::if_needed(file)?
     {
-        let input = match &options.source {
-            ClientSource::Record { .. } => None,
-            ClientSource::Har { file, .. } => Some(file.clone()),
-            ClientSource::OpenApi(path) => Some(path.into()),
-        };
-        let arguments = init_arguments(file, &options);
-        return container.run(&Job { arguments, input, ..Job::default() });
+        let mut job = Job { arguments: init_arguments(file, &options), ..Job::default() };
+        match options.source {
+            ClientSource::Record { .. } => {}
+            ClientSource::Suite(suite) => {
+                splitbrain_stack_init::Tests::find(&suite.command)?;
+                (job.input, job.tests) = (suite.openapi.map(Into::into), suite.command);
+            }
+            ClientSource::Har { file, .. } => job.input = Some(file),
+            ClientSource::OpenApi(path) => job.input = Some(path.into()),
+        }
+        return container.run(&job);
     }
 
     let interrupt = Interrupt::on_signals()?;
-    let status = splitbrain_stack_init::add_client(file, &options, interrupt.flag())?;
-    if status != 0 || options.is_real {
-        return Ok(status);
+    let added = splitbrain_stack_init::add_client(file, &options, interrupt.flag())?;
+    if added.status != 0 || !added.is_new {
+        return Ok(added.status);
     }
 
     // The client has been saved and replayed, whatever becomes of the summary.
-    if let Err(why) = splitbrain_stack::invite_rules(file, false, interrupt.flag()) {
+    if !options.is_real
+        && let Err(why) = splitbrain_stack::invite_rules(file, false, interrupt.flag())
+    {
         splitbrain_term::write_err(&format!("warning: failed to summarize the writes: {why}\n"))?;
+    }
+    if matches!(options.source, ClientSource::Suite(_)) {
+        splitbrain_stack_init::offer_skill(file)?;
     }
     Ok(0)
 }
@@ -133,6 +149,13 @@ fn init_arguments(file: &Path, options: &ClientOptions) -> Vec<OsString> {
         ClientSource::Record { port: Some(port) } => {
             vec!["--record".into(), format!("--port={port}")]
         }
+        ClientSource::Suite(SuiteOptions { port, openapi, only_checks, .. }) => {
+            let mut words = vec!["--record".to_owned()];
+            words.extend(port.map(|port| format!("--port={port}")));
+            words.extend(openapi.iter().map(|path| format!("--openapi={path}")));
+            words.extend(only_checks.then(|| "--check".into()));
+            words
+        }
         ClientSource::Har { file, origin } => {
             let origin = origin.iter().map(|origin| format!("--origin={origin}"));
             origin.chain([format!("--har={}", file.display())]).collect()
@@ -143,7 +166,12 @@ fn init_arguments(file: &Path, options: &ClientOptions) -> Vec<OsString> {
     words.extend(options.machine.iter().map(|name| format!("--machine={name}")));
     words.extend(options.secrets.iter().map(|name| format!("--secret={name}")));
 
-    ["init".into(), file.into()].into_iter().chain(words.into_iter().map(OsString::from)).collect()
+    let mut arguments = vec!["init".into(), file.into()];
+    arguments.extend(words.into_iter().map(OsString::from));
+    if let ClientSource::Suite(suite) = &options.source {
+        arguments.extend(["--".into()].into_iter().chain(suite.command.iter().cloned()));
+    }
+    arguments
 }
 
 fn move_secrets(file: &Path, client: Option<&str>, names: &[String]) -> Result<u8> {

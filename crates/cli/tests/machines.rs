@@ -86,6 +86,8 @@ mod shops;
 mod stack;
 #[path = "machines/suggestions.rs"]
 mod suggestions;
+#[path = "machines/suites.rs"]
+mod suites;
 #[path = "machines/timelines.rs"]
 mod timelines;
 #[path = "machines/track.rs"]

@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 35] = [
+const QUEUED: [(&str, Steps, &str); 36] = [
     (
         "stack",
         steps::stack,
@@ -164,6 +164,11 @@ const QUEUED: [(&str, Steps, &str); 35] = [
          crates/cli/tests/machines/python_lines",
     ),
     ("rust-lines", steps::rust_lines, "crates/services/machine/src/supervisor/tracee/native"),
+    (
+        "gift-cards",
+        steps::gift_cards,
+        "demos/gift-cards/ docs/test/rust-service.md crates/services/stack-lists/ crates/services/stack-init/src/client/visit",
+    ),
     ("suggestions", steps::suggestions, "demos/shop/express/ crates/services/stack/src/suggest"),
     ("timelines", steps::timelines, "crates/simulator/report/ crates/base/term/ tools/trials/"),
     ("openraft", steps::openraft, "demos/libraries/ xtask/src/libraries"),

@@ -50,6 +50,7 @@ const COMPOSE: &str = "test(/^compose::/)";
 const CONTAINERS: &str = "test(/^containers::/)";
 const PYTHON_LINES: &str = "test(/^python_lines::(frameworks|a_hang|a_library)/)";
 const RUST_LINES: &str = "test(calls_through_rust_drivers_have_lines)";
+const GIFT_CARDS: &str = "test(the_rust_tutorial)";
 const SUGGESTIONS: &str = "test(the_shop_gets_suggestions)";
 /// Leaves out the tests that the core runs for the whole course.
 const EXERCISE: &str = "not test(/no_warnings|given_node|_text|the_table|is_listed/)";
@@ -117,6 +118,7 @@ pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         CONTAINERS,
         PYTHON_LINES,
         RUST_LINES,
+        GIFT_CARDS,
         SUGGESTIONS,
     ];
     tests(tree, "machines", &format!("not ({})", others.join(" or ")), &[])
@@ -333,6 +335,10 @@ pub(super) fn python_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 
 pub(super) fn rust_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", RUST_LINES, &[])
+}
+
+pub(super) fn gift_cards<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", GIFT_CARDS, &[])
 }
 
 pub(super) fn suggestions<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {

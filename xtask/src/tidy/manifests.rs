@@ -116,9 +116,11 @@ const ARROWS: [(&str, &[&str]); 50] = [
     ("machine", &["core", "maelstrom", "sim"]),
     ("images", &["core", "term"]),
     ("stack-model", &["histories", "core", "images", "machine", "proxy", "term", "text-file"]),
+    ("stack-lists", &["core", "stack-model", "term"]),
     (
         "stack-run",
         &[
+            "stack-lists",
             "histories",
             "core",
             "report",
@@ -149,6 +151,7 @@ const ARROWS: [(&str, &[&str]); 50] = [
     (
         "stack-init",
         &[
+            "stack-lists",
             "histories",
             "core",
             "images",

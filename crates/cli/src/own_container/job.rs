@@ -12,6 +12,8 @@ pub(crate) struct Job {
     /// An existing file in the arguments that it overwrites.
     pub(crate) output: Option<PathBuf>,
     pub(crate) reads_stdin: bool,
+    /// The user's test command, which the host runs when it is asked to.
+    pub(crate) tests: Vec<OsString>,
 }
 
 impl Job {

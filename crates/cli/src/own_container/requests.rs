@@ -1,6 +1,7 @@
 //! Does for the command in splitbrain's own container what only the host can do.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::io;
 use std::net::TcpStream;
 use std::os::unix::net::UnixStream;
@@ -12,6 +13,7 @@ use std::thread;
 use anyhow::{Context, Result};
 use splitbrain_images::host::{Request, read_message, respond, splice};
 use splitbrain_images::{Engine, resolve_compose};
+use splitbrain_stack_init::Tests;
 
 use super::shares::Shares;
 
@@ -22,6 +24,7 @@ pub(super) struct Server {
     engine: Engine,
     pub(super) shares: Shares,
     advice: Option<String>,
+    tests: Vec<OsString>,
     ports: Mutex<BTreeMap<u16, Backlog>>,
     /// The request for the next signal.
     awaits_signal: Mutex<Option<UnixStream>>,
@@ -30,9 +33,14 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) fn new(engine: Engine, shares: Shares, advice: Option<String>) -> Self {
+    pub(super) fn new(
+        engine: Engine,
+        shares: Shares,
+        advice: Option<String>,
+        tests: Vec<OsString>,
+    ) -> Self {
         let (ports, awaits_signal, status) = Default::default();
-        Self { engine, shares, advice, ports, awaits_signal, status }
+        Self { engine, shares, advice, tests, ports, awaits_signal, status }
     }
 
     pub(super) fn serve(self: &Arc<Self>, connection: UnixStream) {
@@ -71,6 +79,9 @@ impl Server {
                 let browser = lock(&backlog).recv()?;
                 respond(&connection, Ok(()))?;
                 Ok(splice(&connection, &browser)?)
+            }
+            Request::RunTests { urls } => {
+                respond(&connection, Tests::start(&self.tests, &urls).and_then(|mut it| it.wait()))
             }
             Request::Signal => {
                 *lock(&self.awaits_signal) = Some(connection);

@@ -1,5 +1,5 @@
-//! Plants generated secrets in a visit, an env file and a Compose file, and then searches
-//! everything that splitbrain prints or writes for them.
+//! Plants generated secrets in a visit, a test suite, an env file and a Compose file, and then
+//! searches everything that splitbrain prints or writes for them.
 //!
 //! The search covers every file in the project's directory, so a new kind of file needs no change
 //! here. `cargo xtask tidy` makes sure that a new message passes through the same redactor.
@@ -29,10 +29,24 @@ no-notes.sql = "select body from notes"
 [test]
 time = "100ms"
 "#;
-/// The user's own files, and the one that `init` keeps the visit's secrets in.
-const PRIVATE: [&str; 4] = [".env", ".env.visitor", "compose.yaml", "visit.har"];
-const COMMANDS: [(&str, i32); 6] = [
+/// The user's own files, and those that `init` keeps the recorded secrets in.
+const PRIVATE: [&str; 5] = [".env", ".env.visitor", ".env.suite", "compose.yaml", "visit.har"];
+/// Sends the visit as a test suite would.
+const SUITE: &str = r#"
+import json, os
+from urllib.request import ProxyHandler, Request, build_opener
+
+for request in [entry["request"] for entry in json.load(open("visit.har"))["log"]["entries"]]:
+    url = request["url"].replace("http://localhost:3000", os.environ["BASE_URL"])
+    headers = {header["name"]: header["value"] for header in request.get("headers", [])}
+    body = request.get("postData")
+    headers.update({"Content-Type": body["mimeType"]} if body else {})
+    build_opener(ProxyHandler({})).open(Request(url, body and body["text"].encode(), headers)).read()
+"#;
+const COMMANDS: [(&str, i32); 8] = [
     ("init draft.toml --host", 0),
+    ("init suite.toml --record --port=0 -- /usr/bin/python3 suite.py", 0),
+    ("init suite.toml --record --port=0 --check -- /usr/bin/python3 suite.py", 0),
     ("init system.toml --har visit.har", 0),
     ("sim system.toml --seed 0 --observe --junit junit.xml", 1),
     ("sim system.toml --seed 0 --json", 1),
@@ -166,6 +180,8 @@ fn write_project(here: &Path, planter: &mut Planter) {
     write(here, "requirements.txt", "");
     write(here, "app.py", include_str!("secrets/app.py"));
     write(here, "system.toml", SYSTEM);
+    write(here, "suite.toml", SYSTEM);
+    write(here, "suite.py", SUITE);
     write(here, "visit.har", &visit(planter).to_string());
 }
 
@@ -219,6 +235,7 @@ fn planted_secrets_reach_no_output() {
         assert!(all_leaks.is_empty(), "seed {seed}, {:?}: {all_leaks:#?}", planter.cores);
         // The search would have found them, and the reports did show the places where they were.
         assert!(!leaks(&read(here.join(".env.visitor")), &planter.cores).is_empty());
+        assert!(!leaks(&read(here.join(".env.suite")), &planter.cores).is_empty());
         assert!(
             read(here.join(format!(".splitbrain/runs/0001-secrets-{seed}/bug-report.md")))
                 .contains("***")

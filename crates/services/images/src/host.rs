@@ -46,6 +46,8 @@ pub enum Request {
     Listen { port: u16 },
     /// Nothing, once someone has connected to the port. Their bytes follow, in both directions.
     Accept { port: u16 },
+    /// The exit status of the test command that the user has typed, unless a signal has ended it.
+    RunTests { urls: Vec<(String, String)> },
     /// The number of the next signal that the host's program gets.
     Signal,
     /// Nothing. An engine's own errors would otherwise look like the command's exit status.

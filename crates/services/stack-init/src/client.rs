@@ -1,10 +1,8 @@
 //! Builds the request list that becomes a test's client.
 //!
-//! `visit` records one, or imports it through `har` or `openapi`. `client_draft` holds the result.
+//! `visit` records one, or imports it through `har` or `openapi`. `client_files` saves what it needs.
 
-mod body_draft;
-pub(crate) mod client_draft;
-mod exchange;
+pub(crate) mod client_files;
 pub(crate) mod har;
 pub(crate) mod openapi;
 pub(crate) mod visit;

@@ -7,11 +7,11 @@ use std::path::Path;
 use anyhow::{Result, anyhow};
 use splitbrain_images::compose::Project;
 use splitbrain_images::{Engine, resolve_compose};
+use splitbrain_stack_lists::document::Document;
 use splitbrain_stack_model::config::machine_name;
 use splitbrain_stack_run::output::write_out;
 use splitbrain_term::text::shown;
 
-use crate::document::Document;
 use crate::project::shell;
 
 pub(crate) struct ComposeDraft {
@@ -80,7 +80,7 @@ impl ComposeDraft {
     pub(crate) fn next_steps(file: &str) -> String {
         let file = shell::quote(file);
         format!(
-            "\nNext, run:\n  splitbrain init {file} --record   # use your app once, to record a client\n  splitbrain sim {file}\n"
+            "\nNext, run:\n  splitbrain init {file} --record   # use your app once, or add -- TEST_COMMAND\n  splitbrain sim {file}\n"
         )
     }
 }

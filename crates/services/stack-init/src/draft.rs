@@ -15,13 +15,13 @@ mod variables;
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use splitbrain_stack_lists::client_draft::ClientDraft;
+use splitbrain_stack_lists::document::{Document, GUESS, Names, TODO, inline, key, wrap};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_term::text::shown;
 
-use crate::client::client_draft::ClientDraft;
 use crate::client::openapi;
 use crate::containers::roles::names_dashboard;
-use crate::document::{Document, GUESS, Names, TODO, inline, key, wrap};
 use crate::project::sensitive::DUMMY;
 use crate::project::shell;
 use crate::project::{Project, regex};
@@ -145,7 +145,7 @@ impl Draft {
         text.extend(self.preparation.iter().map(|it| format!("  {}\n", shown(it, 400))));
         let file = shell::quote(file);
         text + &format!(
-            "  splitbrain init {file} --record   # use your app once, to record a client\n  splitbrain sim {file}\n"
+            "  splitbrain init {file} --record   # use your app once, or add -- TEST_COMMAND\n  splitbrain sim {file}\n"
         )
     }
 }

@@ -7,8 +7,8 @@
 //! gap is marked as a guess. Drafting executes nothing in the project.
 //!
 //! `project` gives access to the files and parses them. Each module in `draft` works out one part
-//! of the result, which is written as a `document`. `client` adds a request list. Nothing here is a
-//! public API.
+//! of the result. `client` adds a request list, and `skill` a page for coding agents. Nothing here
+//! is a public API.
 
 #![expect(missing_docs, reason = "only splitbrain uses this crate, and most names need no comment")]
 #![expect(
@@ -18,26 +18,35 @@
 
 mod client;
 mod containers;
-mod document;
 mod draft;
 mod files;
 mod project;
+mod prompt;
+mod skill;
 #[cfg(test)]
 mod tests;
 
-use std::io::IsTerminal;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use splitbrain_stack_model::config::STARTER;
 use splitbrain_stack_run::output::write_out;
 
-pub use client::client_draft::is_tracked;
-pub use client::visit::{ClientOptions, ClientSource, add_client, listen, move_secrets, serve};
+pub use client::client_files::is_tracked;
+use client::client_files::{keep_saved_credentials, save_files};
+use client::visit::edit;
+pub use client::visit::{
+    Added, ClientOptions, ClientSource, SuiteOptions, Tests, Urls, add_client, listen,
+    move_secrets, serve,
+};
 use client::{har, openapi};
 use containers::ComposeDraft;
 use files::Changes;
 use project::{Project, compose};
+use prompt::confirm;
+pub use skill::{add_skill, offer_skill};
+
+const DRAFTED_CLIENT: &str = "visitor";
 
 /// What a draft should run.
 pub enum Programs {
@@ -58,25 +67,15 @@ pub fn init(
         return Ok(0);
     }
     let name = file.display().to_string();
-    if !confirm("\nRecord a visit now? Your app starts, and you use it once in a browser. [Y/n] ")?
-    {
+    let question =
+        "\nRecord a visit now? Your app starts, and you use it once in a browser. [Y/n] ";
+    if confirm(question, true)? != Some(true) {
         return write_out(&ComposeDraft::next_steps(&name)).map(|()| 0).map_err(Into::into);
     }
     let source = ClientSource::Record { port: None };
     let options =
         ClientOptions { source, client: None, machine: None, is_real: false, secrets: Vec::new() };
     record(options)
-}
-
-/// Returns false without asking if nobody is there to answer.
-fn confirm(question: &str) -> Result<bool> {
-    if !std::io::stdin().is_terminal() || !std::io::stdout().is_terminal() {
-        return Ok(false);
-    }
-    write_out(question)?;
-    let mut answer = String::new();
-    let has_answer = std::io::stdin().read_line(&mut answer)? > 0;
-    Ok(has_answer && !answer.trim().to_lowercase().starts_with('n'))
 }
 
 /// Returns whether the new file runs a Compose file.
@@ -110,8 +109,8 @@ fn draft_host_programs(file: &Path, directory: &Path, project: &Project) -> Resu
     let mut draft = draft::of(project).with_context(|| format!("failed to create {name}"))?;
     let mut changes = Changes::default();
     if let Some((client, requests)) = draft.as_mut().and_then(|it| it.client.as_mut()) {
-        requests.keep_saved_credentials(directory, client);
-        requests.save_files(&mut changes, directory, client)?;
+        keep_saved_credentials(requests, directory, client);
+        save_files(requests, &mut changes, directory, client)?;
     }
     changes.write(file, draft.as_ref().map_or(STARTER, |it| &it.text).as_bytes())?;
     changes.commit()?;
@@ -130,9 +129,24 @@ pub fn draft_for_client(
     programs: &Programs,
     options: &mut ClientOptions,
 ) -> Result<()> {
-    if file.symlink_metadata().is_err() {
-        draft_file(file, programs)?;
-        options.client.get_or_insert("visitor".into());
+    if file.symlink_metadata().is_ok() {
+        return Ok(());
+    }
+    let ClientSource::Suite(suite) = &options.source else {
+        options.client.get_or_insert(DRAFTED_CLIENT.into());
+        return draft_file(file, programs).map(drop);
+    };
+
+    ensure!(!suite.only_checks, "{} does not exist, so there is nothing to check", file.display());
+    Tests::find(&suite.command)?;
+    draft_file(file, programs)?;
+
+    // The tests take the place of a client that was drafted from an OpenAPI description.
+    let text = edit::read_config(file)?;
+    if text.contains(&format!("[[clients.{DRAFTED_CLIENT}.")) {
+        let mut changes = Changes::default();
+        changes.write(file, edit::without_client(&text, DRAFTED_CLIENT).as_bytes())?;
+        changes.commit()?;
     }
     Ok(())
 }

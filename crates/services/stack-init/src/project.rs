@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use splitbrain_core::SharedSort;
+pub(crate) use splitbrain_stack_lists::regex;
 use splitbrain_stack_model::config::dotenv::{self, Variables};
 use splitbrain_stack_model::config::read_limited;
 use splitbrain_stack_model::text::secrets::Secrets;
@@ -34,17 +35,6 @@ const GENERATED: [&str; 8] = [
 ];
 const EXTENSIONS: [&str; 12] =
     ["py", "js", "mjs", "cjs", "ts", "go", "rs", "rb", "java", "php", "prisma", "properties"];
-
-/// A regular expression that is compiled on first use.
-macro_rules! regex {
-    ($pattern:expr) => {{
-        static REGEX: std::sync::LazyLock<regex_lite::Regex> = std::sync::LazyLock::new(|| {
-            regex_lite::Regex::new($pattern).expect("the pattern is valid")
-        });
-        &*REGEX
-    }};
-}
-pub(crate) use regex;
 
 pub(crate) struct Project {
     root: Option<PathBuf>,

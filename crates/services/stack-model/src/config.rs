@@ -58,7 +58,7 @@ pub use builtin::{
     AS_NUMBER, Builtin, GENERATED_IDS, Received, Request, RequestList, Selector, Stub,
     variable_values,
 };
-pub use clients::METHODS;
+pub use clients::{METHODS, parse_list};
 pub use compose::machine_name;
 pub use container::Container;
 pub use context::read_limited;

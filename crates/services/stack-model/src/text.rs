@@ -2,3 +2,6 @@
 
 pub mod secrets;
 pub mod segment;
+mod words;
+
+pub use words::{bare, sounds_like_bookkeeping, words};

@@ -5,8 +5,8 @@
 //! IDs, runs that pair on a *schedule*, and notes the *facts*: changed rows, calls to stubs, and
 //! what later reads return. The trials with undisturbed schedules are the *references*.
 //!
-//! This module holds the decisions, and `run/phases/races` carries them out. `step` and `recording`
-//! describe the requests, `plan` pairs them, and `shards` divides the pairs among systems.
+//! This module holds the decisions, and `run/phases/races` carries them out. `step` describes the
+//! requests, `plan` pairs them, and `shards` divides the pairs among systems.
 //! `sharing`, `points` and `cuts` decide where to interrupt a pair. `facts`, `mask` and `compare`
 //! look for a difference, `bookkeeping` and `exceptions` excuse some, and `explain` turns the rest
 //! into findings, which `harm` ranks. `observed` does the same for requests that overlapped in an
@@ -35,7 +35,6 @@ pub mod observed;
 pub mod outline;
 pub mod plan;
 pub mod points;
-pub mod recording;
 pub mod script;
 pub mod shards;
 pub(crate) mod sharing;

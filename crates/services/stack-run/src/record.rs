@@ -34,6 +34,7 @@ use splitbrain_stack_model::protocol::{
     self, CallClass, Flow, Outcome, Protocol, Resource, Response, SMTP, Signature, TransactionStep,
 };
 use splitbrain_stack_model::recipe::patterns::{Patterns, Sample};
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::text::secrets::Secrets;
 use typed_index_collections::TiVec;
 
@@ -325,15 +326,6 @@ pub enum Step {
     Ok,
     Fail,
     Info,
-}
-
-/// A value as a program would print it: a text has no quotes.
-pub fn bare(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        Value::Null => String::new(),
-        other => other.to_string(),
-    }
 }
 
 /// The words of a text that may be ids or amounts.

@@ -22,11 +22,12 @@ mod world;
 
 pub use coordinator::{Environment, Experiment, Focus, Mode};
 pub use monitor::{Monitor, SlowRequest, TrialNews};
-pub use phases::interactive::{LiveSystem, Reply, interact};
+pub use phases::interactive::{LiveSystem, interact};
 pub(crate) use phases::live::run_live;
 pub use phases::live::{LiveRequest, LiveRun};
 pub(crate) use phases::pause::OnPause;
 pub use phases::pause::{PausedSystem, pause};
+pub use phases::replay::Replayer;
 pub use phases::run;
 pub use phases::setup::{SetupResult, set_up};
 pub(crate) use phases::warm_up::{programs_to_warm_up, warm_up};

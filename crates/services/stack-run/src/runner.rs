@@ -184,7 +184,7 @@ impl<'a> Runner<'a> {
     pub fn interact<T>(
         &self,
         clock_shift_ms: i64,
-        work: impl FnOnce(&mut run::LiveSystem<'_>) -> Result<T, Halt>,
+        work: impl FnOnce(&mut run::LiveSystem<'_, '_>) -> Result<T, Halt>,
     ) -> Result<T, Halt> {
         self.with(false, Mode::default(), &|| false, |environment, backend| {
             run::interact(environment, backend, clock_shift_ms, work)

@@ -129,6 +129,15 @@ fn the_container_ends_even_if_splitbrain_is_killed() {
 }
 
 #[test]
+fn the_host_runs_the_tests_against_its_port() {
+    let project = project("suite");
+    let record = "init system.toml --record --port 0 -- curl -s --noproxy * {web}/index.html";
+
+    let text = check(&project, record, 3, "the tests only read");
+    assert!(text.contains("hello") && text.contains("Recorded 1 request"), "{text}");
+}
+
+#[test]
 fn git_is_asked_outside_before_credentials_are_recorded() {
     let project = project("tracked");
     project.write("app/.env.visitor", "");

@@ -18,12 +18,12 @@ use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
+use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_model::messages::http::Message;
 use splitbrain_text_file::decode;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::exchange::Exchange;
 use crate::project::regex;
 use body::{Body, whole_number};
 use duplicates::Copy;
@@ -95,6 +95,12 @@ struct Pair {
     value: Option<String>,
 }
 
+impl Entry {
+    fn start(&self) -> Option<OffsetDateTime> {
+        OffsetDateTime::parse(self.started_date_time.as_ref()?.trim(), &Rfc3339).ok()
+    }
+}
+
 /// Returns the HTTP and WebSocket entries, in the order in which they started.
 pub(crate) fn read(file: &Path) -> Result<Vec<Exchange>> {
     let read = || {
@@ -111,10 +117,8 @@ pub(crate) fn parse(bytes: Vec<u8>) -> Result<Vec<Exchange>> {
     let is_compressed = bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\x1f\x8b");
     ensure!(!is_compressed, "the file is compressed; extract the .har file first");
     let mut exchanges = archive(&decode(bytes)?)?.log.entries;
-    let start =
-        |it: &Entry| OffsetDateTime::parse(it.started_date_time.as_ref()?.trim(), &Rfc3339).ok();
-    if exchanges.iter().all(|it| start(it).is_some()) {
-        exchanges.sort_by_cached_key(start);
+    if exchanges.iter().all(|entry| entry.start().is_some()) {
+        exchanges.sort_by_cached_key(Entry::start);
     }
     let has_marked_workers = exchanges.iter().any(|entry| entry.service_worker.is_some());
     let mut copies = Vec::new();
@@ -149,6 +153,7 @@ fn archive(text: &str) -> Result<Archive> {
 }
 
 fn exchange(entry: Entry) -> Result<Option<Exchange>> {
+    let sent = entry.start().and_then(|time| time.unix_timestamp_nanos().try_into().ok());
     let Request { method, url, headers, cookies, post_data } = entry.request;
     let Some((origin, target)) = split_url(url.trim()) else { return Ok(None) };
     let method = method.trim().to_ascii_uppercase();
@@ -176,10 +181,10 @@ fn exchange(entry: Entry) -> Result<Option<Exchange>> {
         request,
         response,
         tables: entry.tables.unwrap_or_default(),
-        possible_writes: BTreeSet::new(),
-        answered: None,
+        sent: sent.unwrap_or(0),
         read_error: entry.read_error,
         has_sent_messages: messages.any(|it| it.direction.is_some_and(|it| it == "send")),
+        ..Exchange::default()
     };
     // Images and scripts are most of a typical file, and are left out anyway.
     if !exchange.is_asset() {

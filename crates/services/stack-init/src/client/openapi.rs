@@ -22,10 +22,9 @@ mod tests;
 mod values;
 
 use anyhow::{Result, ensure};
-pub(crate) use names::is_password as is_login_password;
 use splitbrain_core::SharedSort;
+use splitbrain_stack_lists::client_draft::ClientDraft;
 
-use super::client_draft::ClientDraft;
 use crate::project::{Project, regex};
 use description::Description;
 
@@ -41,6 +40,15 @@ pub(crate) fn draft_client(text: &str, machine: &str) -> Result<ClientDraft> {
         "the description is too large once its references are expanded; remove the paths that you don't need"
     );
     draft
+}
+
+/// The method and the path of each operation that writes.
+pub(crate) fn writes(text: &str) -> Result<Vec<(String, String)>> {
+    let description = Description::load(text)?;
+    let (operations, _) = operation::read_all(&description)?;
+
+    let writes = operations.into_iter().filter(|operation| operation.method != "get");
+    Ok(writes.map(|it| (it.method.to_uppercase(), it.path.into())).collect())
 }
 
 /// The path and text of the shallowest description, other than those of test data and other APIs.

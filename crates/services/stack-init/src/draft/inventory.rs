@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use splitbrain_core::SharedSort;
+use splitbrain_stack_lists::document::Names;
 use splitbrain_stack_model::collect::set_of;
 
 use super::apps::{self, App};
@@ -9,7 +10,6 @@ use super::mail;
 use super::rails;
 use super::servers::{KINDS, Kind, Server};
 use super::variables::{self, Rewriter};
-use crate::document::Names;
 use crate::project::compose::{self, Service};
 use crate::project::dockerfile::Image;
 use crate::project::languages::Package;

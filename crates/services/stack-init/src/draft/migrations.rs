@@ -1,11 +1,11 @@
 //! Finds the commands that create a project's database schema.
 
 use splitbrain_core::SharedSort;
+use splitbrain_stack_lists::document::literal;
 
 use super::apps::App;
 use super::migration_script;
 use super::servers::{POSTGRES, Server};
-use crate::document::literal;
 use crate::project::shell::quote;
 use crate::project::{Project, depth, file_name, is_test, parent, regex, relative};
 

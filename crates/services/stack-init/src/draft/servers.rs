@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use splitbrain_stack_lists::document::{Document, Names};
 use splitbrain_stack_model::config::Login;
 use splitbrain_stack_model::config::dotenv::Variables;
 
-use crate::document::{Document, Names};
 use crate::project::compose::Service;
 use crate::project::{Project, regex};
 

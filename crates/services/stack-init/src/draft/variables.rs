@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use splitbrain_core::SharedSort;
+use splitbrain_stack_lists::document::literal;
 use splitbrain_stack_model::config::Login;
 use splitbrain_stack_model::config::dotenv::Variables;
 
 use super::apps::{App, relocate_sqlite};
 use super::mail;
 use super::servers::{Kind, MYSQL, POSTGRES, Server};
-use crate::document::literal;
 use crate::project::compose::{Origin, Value};
 use crate::project::languages::Language;
 use crate::project::sensitive::{self, DUMMY};

@@ -32,6 +32,8 @@ pub struct RequestList {
     pub starts_new_sessions: bool,
     /// The live connections that the recorded visit had, but that a list cannot repeat.
     pub not_recorded: Vec<String>,
+    /// The writes of the recorded tests that it lacks.
+    pub not_repeated: Vec<String>,
 }
 
 #[derive(Clone, Default, Debug)]
@@ -42,6 +44,10 @@ pub struct Request {
     pub content: Content,
     /// The name of the operation that it performs, and a template for the operation's ID.
     pub operation: Option<(String, String)>,
+    /// The name of the session that it starts, as a new user.
+    pub session: Option<String>,
+    /// How long to wait before it is sent.
+    pub pause: u64,
     pub is_once: bool,
     /// Whether its response may never end, so that whatever arrives before the timeout counts.
     pub is_stream: bool,
@@ -82,6 +88,11 @@ pub fn variable_values(variables: &Variables) -> BTreeMap<String, Value> {
 }
 
 impl RequestList {
+    /// The requests of each session. A list without any `session` has a single one.
+    pub fn sessions(&self) -> impl Iterator<Item = &[Request]> {
+        self.requests.chunk_by(|_, next| next.session.is_none())
+    }
+
     /// An app may hand out a new session's CSRF token with the 401 that precedes the login. Other
     /// lists rely on any error to skip the requests that need its values.
     pub fn captures_from_error(&self, request: &Request, status: u16) -> bool {

@@ -7,10 +7,11 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use splitbrain_text_file::decode;
 use toml::Spanned;
+use toml::de::DeTable;
 
 use super::builtin::{AS_NUMBER, Builtin, GENERATED_IDS, Request, RequestList};
 use super::content::{self, unknown_placeholder};
-use super::fields::{Entry, Fields, Parsed};
+use super::fields::{ConfigError, Entry, Fields, Parsed};
 use super::model::{Command, Program, Role, System};
 use super::template::{Template, is_in_names};
 use crate::messages::http::{Body, Content, graphql_operation, placeholders};
@@ -18,11 +19,22 @@ use crate::recipe::fault::FaultKind;
 use crate::time::{MS, SECOND};
 
 const COMMAND_KEYS: [&str; 6] = ["run", "in", "env", "repeat", "copies", "region"];
-const LIST_KEYS: [&str; 7] =
-    ["copies", "region", "requests", "headers", "new-session", "env-file", "not-recorded"];
+const LIST_KEYS: [&str; 8] = [
+    "copies",
+    "region",
+    "requests",
+    "headers",
+    "new-session",
+    "env-file",
+    "not-recorded",
+    "not-repeated",
+];
 const RETRY_KEYS: [&str; 3] = ["retries", "timeout", "backoff"];
 pub const METHODS: [&str; 6] = ["get", "post", "put", "patch", "delete", "head"];
-const REQUEST_KEYS: [&str; 11] = [
+const REQUEST_KEYS: [&str; 14] = [
+    "session",
+    "checksum",
+    "pause",
     "name",
     "id",
     "once",
@@ -65,6 +77,20 @@ pub(super) fn read(system: &System, entry: Entry<'_>) -> Parsed<Program> {
     })
 }
 
+/// Reads a client's request list from any text, for a system that may not have that client.
+pub fn parse_list(system: &System, text: &str, client: &str) -> Result<RequestList> {
+    let file = DeTable::parse(text).map_err(|why| anyhow!("{}", why.message()))?;
+    let find = || {
+        let entry = Fields::of(file.get_ref()).table("clients")?.get(client);
+        entry.map(|entry| read(system, entry)).transpose()
+    };
+
+    match find().map_err(|ConfigError(_, why)| anyhow!(why))?.and_then(|it| it.builtin) {
+        Some(Builtin::Client(list)) => Ok(list),
+        _ => bail!("{client} is not a request list"),
+    }
+}
+
 fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parsed<RequestList> {
     let items = entry.value.as_array().filter(|it| !it.is_empty()).ok_or_else(|| {
         entry.error("requests must be a list such as [{ get = \"{app}/orders\" }]")
@@ -75,11 +101,21 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
     };
     let starts_new_sessions = client.read("new-session", Entry::boolean)?.unwrap_or(false);
     let not_recorded = client.read("not-recorded", Entry::texts)?.unwrap_or_default();
-    let mut list = RequestList { starts_new_sessions, not_recorded, ..RequestList::default() };
+    let not_repeated = client.read("not-repeated", Entry::texts)?.unwrap_or_default();
+    let mut list =
+        RequestList { starts_new_sessions, not_recorded, not_repeated, ..RequestList::default() };
+
     let mut defined = Vec::from(GENERATED_IDS.map(String::from));
-    let captures = items.iter().filter_map(|it| it.get_ref().get("capture")?.get_ref().as_table());
-    let mut pending = Vec::from_iter(captures.flat_map(|it| Fields::of(it).0).map(|it| it.key));
-    for item in items {
+    let mut pending = Vec::new();
+    for (position, item) in items.iter().enumerate() {
+        // Each session has its own user, who knows nothing of what the others have captured.
+        if position == 0 || item.get_ref().get("session").is_some() {
+            defined.truncate(GENERATED_IDS.len());
+            let captures = items[position..].iter().filter_map(|it| it.get_ref().get("capture"));
+            let captures = captures.filter_map(|it| it.get_ref().as_table());
+            pending = captures.flat_map(|it| Fields::of(it).0).map(|it| it.key).collect();
+        }
+
         let entry = Entry { key: "a request", at: item.span().start, value: item.get_ref() };
         let request = request(system, client, entry, &pending)?;
         for name in request.uses.iter().filter(|it| !defined.contains(it)) {
@@ -151,6 +187,8 @@ fn request(
         graphql: fields.read("graphql", |it| graphql(it, &content))?.flatten(),
         content,
         operation,
+        session: fields.read("session", Entry::text)?.map(String::from),
+        pause: fields.read("pause", Entry::time)?.unwrap_or(0),
         is_once: fields.read("once", Entry::boolean)?.unwrap_or(false),
         is_stream: fields.read("stream", Entry::boolean)?.unwrap_or(false),
         captures,

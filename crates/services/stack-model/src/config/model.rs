@@ -301,6 +301,15 @@ pub struct Model {
 }
 
 impl System {
+    /// The writes of recorded tests that their lists lack, unless they are ignored.
+    pub fn not_repeated(&self) -> impl Iterator<Item = &String> {
+        let lists = self.programs.iter().filter_map(|program| match &program.builtin {
+            Some(Builtin::Client(list)) => Some(&list.not_repeated),
+            _ => None,
+        });
+        lists.flatten().filter(|name| !self.races.ignores(name))
+    }
+
     /// What a request needs in order to be sent at this time of a run.
     pub fn sender<'a>(&self, port: &'a str, cookies: &'a CookieJar, now: u64) -> Sender<'a> {
         Sender { port, cookies, now: self.unix_time(now) }

@@ -28,6 +28,8 @@ pub(super) struct Client<'a> {
     /// The number of the current pass through the list, and the position in it.
     pass: u64,
     position: usize,
+    /// The number of the current session, counted through all passes. Each has its own IDs.
+    session: u64,
     /// The values of ordinary and captured placeholders.
     values: BTreeMap<String, Value>,
     ever_captured: BTreeSet<&'a str>,
@@ -61,6 +63,7 @@ impl<'a> Client<'a> {
             events: VecDeque::new(),
             deadline: Some(0),
             pass: 1,
+            session: 1,
             position: 0,
             values: system.program(host).list_values(&launch.command),
             ever_captured: BTreeSet::new(),
@@ -210,14 +213,19 @@ impl<'a> Client<'a> {
         for _ in &self.list.requests {
             self.position = (self.position + 1) % self.list.requests.len();
             self.pass += u64::from(self.position == 0);
-            if self.position == 0 && self.list.starts_new_sessions {
+
+            let starts_session = self.request().session.is_some();
+            self.session += u64::from(starts_session || self.position == 0);
+            if starts_session || self.position == 0 && self.list.starts_new_sessions {
                 self.cookies.clear();
             }
+
             if self.done.contains(&self.position) {
                 self.report_step(None, ListStep::AlreadyDone);
                 continue;
             }
             if self.request().uses.iter().all(|it| !self.value(it).is_null()) {
+                self.deadline = self.deadline.map(|deadline| deadline + self.request().pause);
                 return;
             }
             self.report_step(None, ListStep::Skipped);
@@ -272,8 +280,8 @@ impl<'a> Client<'a> {
 
     fn value(&self, name: &str) -> Value {
         // A second login must use the same IDs as the signup before it.
-        let pass = if self.request().is_once { 0 } else { self.pass };
-        let id = || generated::id(self.system, self.host, pass, name);
+        let nth = if self.request().is_once { 0 } else { self.session };
+        let id = || generated::id(self.system, self.host, nth, name);
         self.values.get(name).cloned().or_else(id).unwrap_or_default()
     }
 

@@ -8,10 +8,11 @@ use serde_json::{Value, json};
 use splitbrain_stack_model::config::{Request, Stub, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, Route, is_bodiless};
+use splitbrain_stack_model::text::bare;
 
 use super::generated;
 use crate::backend::{Event, Packet, RawRequest};
-use crate::record::{WebhookId, bare};
+use crate::record::WebhookId;
 
 /// The path at which a stub lists the requests that it has received.
 const LOG_PATH: &str = "/__requests";

@@ -8,10 +8,11 @@ use splitbrain_core::{End, Finding};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::{Rule, System, Times};
 use splitbrain_stack_model::ids::OperationId;
+use splitbrain_stack_model::text::bare;
 use splitbrain_term::text::{plural, shown};
 
 use super::failure::{CheckResult, DUPLICATE, Failure, LOST, REFUSED, nothing};
-use crate::record::{Record, bare};
+use crate::record::Record;
 
 /// Compares a function's operations with their effects, which are printed one per line.
 pub fn once(

@@ -1,16 +1,16 @@
 //! Finds the tables that may rightly differ between two trials, by how a visit uses them.
 //!
-//! A table's name plays no part in that. It only ranks a finding, with [`sounds_like_bookkeeping`].
+//! A table's name plays no part in that. It only ranks a finding, with `sounds_like_bookkeeping`.
 
 use std::collections::BTreeSet;
 
 use splitbrain_stack_model::collect::set_of;
+use splitbrain_stack_model::text::words;
 
 use super::facts::{Fact, FactKind};
 use super::objects::has_credentials;
 use super::step::Step;
 use super::tables::{Bookkeeping, Table};
-use crate::record::snapshot::words;
 
 /// The words, without a plural's `s`, for tables and columns that hold money or stock.
 const AMOUNTS: [&str; 22] = [
@@ -101,7 +101,7 @@ fn facts<'a>(step: &'a Step, table: &'a Table) -> impl Iterator<Item = &'a Fact>
 /// Whether most of the requests that follow the first of these read a table.
 fn is_looked_up(table: &Table, steps: &[Step]) -> bool {
     let later =
-        steps[1..].iter().filter(|step| step.client == steps[0].client && step.has_succeeded);
+        steps[1..].iter().filter(|step| step.session == steps[0].session && step.has_succeeded);
     2 * later.clone().filter(|step| step.reads(&table.name)).count() > later.count()
 }
 
@@ -136,16 +136,4 @@ pub(super) fn is_amount(word: &str) -> bool {
 
 pub(super) fn is_amount_column(name: &str) -> bool {
     !name.to_lowercase().ends_with("id") && words(name).iter().any(|word| is_amount(word))
-}
-
-/// Whether a name suggests attempts rather than results: `audit_log` or `django_session`, but not
-/// `checkout_sessions`.
-pub fn sounds_like_bookkeeping(name: &str) -> bool {
-    const LOGINS: [&str; 7] = ["auth", "django", "http", "login", "spring", "user", "web"];
-    let mut words = words(name);
-    match words.pop().unwrap_or_default().trim_end_matches('s') {
-        "audit" | "cache" | "log" | "migration" => true,
-        "attempt" | "session" => words.last().is_none_or(|it| LOGINS.contains(&&**it)),
-        _ => false,
-    }
 }

@@ -6,9 +6,9 @@
 use serde_json::Value;
 use splitbrain_stack_model::config::{Builtin, System};
 use splitbrain_stack_model::ids::ProgramId;
+use splitbrain_stack_model::text::{bare, words};
 
-use crate::record::snapshot::words;
-use crate::record::{Call, bare};
+use crate::record::Call;
 
 const MONEY_FIELDS: [&str; 4] = ["amount", "cents", "currency", "total"];
 /// What follows a field's name in JSON, in a form, and in a nested form.

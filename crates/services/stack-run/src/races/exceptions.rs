@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::SharedSort;
+use splitbrain_stack_model::text::words;
 
 use super::effects::{Effect, EffectKind, repetition};
 use super::facts::{CHANGE, Fact, FactKind, Field, Fields, Subject, millionths};
 use super::mask::{View, differing};
 use super::points::{Cut, Stage};
 use super::trial::{A, B, Trial};
-use crate::record::snapshot::words;
 
 /// The stems of the columns and values that record a failure.
 const FAILURES: [&str; 9] =

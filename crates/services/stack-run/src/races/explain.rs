@@ -8,6 +8,7 @@ use splitbrain_stack_model::ids::{CallId, Side};
 use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::protocol::{CallClass, DataEffect, Resource};
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, PairKind, Start};
+use splitbrain_stack_model::text::words;
 
 use super::compare::{Difference, RESPONSES, status_text};
 use super::effects::repetition;
@@ -18,7 +19,6 @@ use super::trial::{A, B, Trial};
 use crate::check::Failure;
 use crate::check::race::{Harm, Pattern, RACE_BURST, RACE_DATA, RACE_SUCCESS, Race, Store};
 use crate::record::footprint::{Footprint, is_redis, target};
-use crate::record::snapshot::words;
 use crate::record::{Call, Record};
 
 /// `names` are those of the two requests.

@@ -6,9 +6,7 @@ use serde_json::{Map, Value};
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::messages::http::Message;
-
-use crate::record::bare;
-use crate::record::snapshot::words;
+use splitbrain_stack_model::text::{bare, words};
 
 /// Stands for a time, or for a value that differs from trial to trial.
 pub(crate) const MASKED: &str = "*";

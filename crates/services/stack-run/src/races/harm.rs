@@ -1,12 +1,12 @@
 //! Ranks a finding by its damage. Names may help with that, because they never decide a verdict.
 
 use splitbrain_stack_model::recipe::pair::{Pair, Start};
+use splitbrain_stack_model::text::{sounds_like_bookkeeping, words};
 
-use super::bookkeeping::{is_amount, is_amount_column, sounds_like_bookkeeping};
+use super::bookkeeping::{is_amount, is_amount_column};
 use super::compare::Difference;
 use super::facts::FactKind;
 use crate::check::race::{Harm, RACE_BURST};
-use crate::record::snapshot::words;
 
 /// `is_checked` says whether the requests read one of the tables that differ.
 pub(super) fn of(pair: &Pair, difference: &Difference, is_checked: bool) -> Harm {

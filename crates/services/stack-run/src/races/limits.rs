@@ -5,13 +5,12 @@ use serde_json::Value;
 use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::messages::http::Body;
 use splitbrain_stack_model::recipe::pair::{LimitPlace, Pair, PairKind};
+use splitbrain_stack_model::text::{bare, words};
 
 use super::step::Step;
 use super::tables::Table;
 use super::trial::A;
 use super::vary::walk;
-use crate::record::bare;
-use crate::record::snapshot::words;
 
 const LIMITS: [&str; 14] = [
     "allowance",
@@ -55,7 +54,7 @@ pub(crate) fn places(steps: &[Step], tables: &[Table], pair: &Pair) -> Vec<Limit
     for (position, earlier) in steps[..last].iter().enumerate().rev() {
         let is_related = earlier.footprint.written.is_empty()
             || !earlier.footprint.written.is_disjoint(&step.footprint.touched);
-        if shares_objects && earlier.client == step.client && earlier.writes && is_related {
+        if shares_objects && earlier.session == step.session && earlier.writes && is_related {
             let fields = limit_fields(&earlier.request).into_iter();
             places.extend(fields.map(|pointer| LimitPlace::Field { step: position, pointer }));
         }

@@ -8,12 +8,12 @@ use splitbrain_stack_model::messages::http::{Body, placeholders};
 use splitbrain_stack_model::text::secrets::{Secrecy, secrecy};
 
 use super::step::Step;
-use super::vary::{SERIAL, walk};
+use super::vary::walk;
 
 /// Whether every user has to send this step, because it signs them up or logs them in.
 pub(crate) fn is_login(steps: &[Step], position: usize) -> bool {
     let step = &steps[position];
-    let earlier = steps[..position].iter().filter(|other| other.client == step.client);
+    let earlier = steps[..position].iter().filter(|other| other.session == step.session);
     let starts_session = step.sets_cookie && !earlier.clone().any(|it| it.sets_cookie && it.writes);
     has_credentials(steps, position) || starts_session
 }
@@ -40,11 +40,11 @@ pub(crate) fn creators(steps: &[Step], position: usize) -> Vec<usize> {
     if step.webhook.is_some() || has_credentials(steps, position) {
         return Vec::new();
     }
-    let own = || (0..position).filter(|earlier| steps[*earlier].client == step.client);
+    let own = || (0..position).filter(|earlier| steps[*earlier].session == step.session);
     let has_login = own().any(|earlier| is_login(steps, earlier));
     let mut all = Vec::from_iter(own().filter(|&earlier| {
         let creator = &steps[earlier];
-        let later = || steps[earlier + 1..=position].iter().filter(|it| it.client == step.client);
+        let later = || steps[earlier + 1..=position].iter().filter(|it| it.session == step.session);
         let uses = || later().flat_map(|it| &it.request.uses);
         let captures = steps[earlier..position].iter().flat_map(|it| &it.request.captures);
         let is_captured = captures.clone().any(|(name, _)| uses().any(|used| used == name));
@@ -86,5 +86,5 @@ fn made_up_values(request: &Request) -> BTreeSet<String> {
 }
 
 fn is_generated(placeholder: &str) -> bool {
-    GENERATED_IDS.contains(&placeholder) || placeholder == SERIAL
+    GENERATED_IDS.contains(&placeholder)
 }

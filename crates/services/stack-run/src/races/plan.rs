@@ -1,7 +1,7 @@
 //! Chooses the pairs to try.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::System;
@@ -37,14 +37,48 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
             pairs.extend(starts.map(|start| Pair { kind: kind.clone(), steps: [a, b], start }));
         }
     }
+
+    drop_repetitions(steps, &mut pairs);
     pairs.sort_by_cached_key(|pair| {
-        let step = &steps[pair.steps[A]];
+        let [step, other] = pair.steps.map(|it| &steps[it]);
+        // The sessions of a large suite would make enough pairs to crowd out all others.
+        let spans_sessions =
+            step.session.client == other.session.client && step.session != other.session;
         // A job that can miss its data also spoils the references of the other pairs.
         let is_urgent = matches!(pair.kind, PairKind::Background | PairKind::Twice) && step.writes;
         let is_risky_burst = pair.kind == PairKind::Burst && step.nests_calls;
-        (!is_urgent, pair.kind.clone(), !is_risky_burst, Reverse(step.reach()))
+        (!is_urgent, spans_sessions, pair.kind.clone(), !is_risky_burst, Reverse(step.reach()))
     });
     pairs
+}
+
+/// The sessions of one list repeat each other's lead-up, such as the login. Each pair stays where
+/// it comes closest to the end of a session, because that is where its result is read back.
+fn drop_repetitions(steps: &[Step], pairs: &mut Vec<Pair>) {
+    let describe = |step: &usize| {
+        let step = &steps[*step];
+        (step.session.client, &step.name, step.changed_tables(), step.facts[1].is_empty())
+    };
+    let key = |pair: &Pair| {
+        let (kind, earlier) = match &pair.kind {
+            PairKind::SharedObject(step) => (PairKind::SharedObject(0), Some(describe(step))),
+            PairKind::StalePage(step) => (PairKind::StalePage(0), Some(describe(step))),
+            other => (other.clone(), None),
+        };
+        (kind, earlier, BTreeSet::from_iter(pair.steps.iter().map(describe)))
+    };
+    let place = |pair: &Pair| {
+        let sessions = pair.steps.map(|step| steps[step].session);
+        let later = steps[pair.steps[B] + 1..].iter().take_while(|it| it.session == sessions[B]);
+        (sessions[A] != sessions[B], later.filter(|step| step.writes).count(), sessions)
+    };
+
+    let mut best = BTreeMap::new();
+    for pair in pairs.iter() {
+        let old = best.entry(key(pair)).or_insert_with(|| place(pair));
+        *old = place(pair).min(*old);
+    }
+    pairs.retain(|pair| best[&key(pair)].2 == place(pair).2);
 }
 
 /// What a report calls the two sides.
@@ -66,7 +100,7 @@ pub(crate) fn later_reads(system: &System, steps: &[Step], pair: &Pair, side: us
     let causes = Vec::from_iter(pair.steps.iter().map(|step| &steps[*step]).chain(webhooks));
 
     let reads = (own..steps.len()).chain(0..own).filter(|&read| {
-        steps[read].client == steps[own].client
+        steps[read].session == steps[own].session
             && causes.iter().any(|cause| steps[read].observes(cause))
             && !system.races.ignores(&steps[read].name)
     });
@@ -87,9 +121,9 @@ pub(crate) fn used_tables(steps: &[Step], pair: &Pair) -> BTreeSet<String> {
 /// The tables to which one user's visit adds several rows.
 pub(crate) fn shared_tables(steps: &[Step]) -> BTreeSet<String> {
     let mut seen = BTreeSet::new();
-    let facts = steps.iter().flat_map(|step| step.facts[0].iter().map(|fact| (step.client, fact)));
+    let facts = steps.iter().flat_map(|step| step.facts[0].iter().map(|fact| (step.session, fact)));
     let rows = facts.filter(|(_, fact)| fact.subject.0 == FactKind::Inserted);
-    let further = rows.filter(|(client, fact)| !seen.insert((*client, &fact.subject.1)));
+    let further = rows.filter(|(session, fact)| !seen.insert((*session, &fact.subject.1)));
     further.map(|(_, fact)| fact.subject.1.clone()).collect()
 }
 
@@ -109,7 +143,7 @@ pub(crate) fn lead_up<'s>(steps: &'s [Step], pair: &Pair, side: usize) -> Vec<&'
         return Vec::new();
     }
     let own = pair.steps[side];
-    let earlier = steps[..own].iter().filter(|step| step.client == steps[own].client);
+    let earlier = steps[..own].iter().filter(|step| step.session == steps[own].session);
     earlier.filter(|step| !step.is_optional).collect()
 }
 
@@ -133,7 +167,7 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
     for (field, is_list) in vary::fields(&step.request) {
         kinds.push(if is_list { PairKind::Reversed(field) } else { PairKind::Varied(field) });
     }
-    let has_login = steps.iter().any(|it| it.client == step.client && it.request.is_once);
+    let has_login = steps.iter().any(|it| it.session == step.session && it.request.is_once);
     let has_identity = step.request.uses.iter().any(|it| it == "id" || it == "index");
     let is_personal =
         (has_login || has_identity) && !step.request.is_once && step.webhook.is_none();
@@ -154,7 +188,7 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
 fn with_others(steps: &[Step], a: usize) -> Vec<(PairKind, usize)> {
     let (step, mut kinds, mut neighbours) = (&steps[a], Vec::new(), 0);
     for (b, other) in steps.iter().enumerate().skip(a + 1).filter(|it| it.1.has_succeeded) {
-        let is_same_user = step.client == other.client;
+        let is_same_user = step.session == other.session;
         let is_relevant = match (step.writes, other.writes) {
             (true, true) if is_same_user => step.footprint.conflicts_with(&other.footprint),
             (true, true) => !step.changed_tables().is_disjoint(&other.changed_tables()),
@@ -169,7 +203,7 @@ fn with_others(steps: &[Step], a: usize) -> Vec<(PairKind, usize)> {
         // The values that B needs, but that no step before A provides.
         let provides = |steps: &[Step], name: &String| {
             steps.iter().any(|it| {
-                it.client == step.client && it.request.captures.iter().any(|it| it.0 == *name)
+                it.session == step.session && it.request.captures.iter().any(|it| it.0 == *name)
             })
         };
         let uses = other.request.uses.iter();

@@ -12,14 +12,14 @@ use serde_json::{Map, Value, json};
 use splitbrain_stack_model::config::{AS_NUMBER, GENERATED_IDS, System};
 use splitbrain_stack_model::messages::http::{CookieJar, Reader};
 use splitbrain_stack_model::recipe::pair::{Pair, Start};
+use splitbrain_stack_model::text::bare;
+use splitbrain_stack_model::time::SECOND;
 
 use super::compare::Difference;
 use super::facts::FactKind;
 use super::tables::Table;
 use super::trial::{Sent, Trial};
-use super::vary::SERIAL;
 use crate::check::race::Script;
-use crate::record::bare;
 use secrets::{MovedSecrets, has_secret};
 
 pub const FILE: &str = "reproduce.py";
@@ -208,6 +208,7 @@ impl Names {
             ("headers", !headers.is_empty(), headers.into()),
             ("body", !body.is_empty(), body.into()),
             ("capture", !captures.is_empty(), captures.into()),
+            ("pause", request.pause > 0, request.pause.div_ceil(SECOND).into()),
             ("is_rejected", sent.is_rejected, Value::from(1)),
         ] {
             if is_needed {
@@ -238,7 +239,7 @@ impl Names {
         }
 
         let kind = name.split(['.', '-']).next()?;
-        if GENERATED_IDS.contains(&kind) || kind == SERIAL {
+        if GENERATED_IDS.contains(&kind) {
             let next = format!("{kind}-{}", self.ids.len() + 1);
             return Some(self.ids.entry(bare(value)).or_insert(next).clone());
         }

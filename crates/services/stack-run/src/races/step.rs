@@ -9,9 +9,16 @@ use super::facts::{Fact, FactKind};
 use crate::record::CallKind;
 use crate::record::footprint::Footprint;
 
+/// The part of a client's list that one user sends.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub struct Session {
+    pub client: ProgramId,
+    pub number: usize,
+}
+
 #[derive(Default)]
 pub struct Step {
-    pub client: ProgramId,
+    pub session: Session,
     /// Such as `POST /orders/*/pay`.
     pub name: String,
     pub request: Request,

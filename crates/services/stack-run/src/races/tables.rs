@@ -18,10 +18,10 @@ use serde_json::Value;
 use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::{Dialect, System};
 use splitbrain_stack_model::ids::{HostId, ProgramId};
+use splitbrain_stack_model::text::words;
 
 use super::facts::{Fact, FactKind, Ids, Row, without};
 use super::outline::TableOutline;
-use crate::record::snapshot::words;
 
 /// The schema that holds splitbrain's own tables.
 pub(crate) const SAVED: &str = "splitbrain_saved";

@@ -6,8 +6,6 @@ use splitbrain_stack_model::config::{GENERATED_IDS, Request};
 use splitbrain_stack_model::messages::http::{Body, placeholders};
 use splitbrain_stack_model::text::secrets::{Secrecy, secrecy};
 
-/// The placeholder for the six digits that make a recorded ID unique.
-pub(crate) const SERIAL: &str = "serial";
 const FIELDS_MAX: usize = 4;
 
 /// Calls `visit` with the JSON pointer and value of everything in a document, parents first.
@@ -78,8 +76,7 @@ fn other_value(value: &Value, nth: u64) -> Option<Value> {
 }
 
 fn with_other_ids(text: &str, nth: u64) -> String {
-    let names = GENERATED_IDS.into_iter().chain([SERIAL]);
-    names.fold(text.into(), |text, name| {
+    GENERATED_IDS.into_iter().fold(text.into(), |text, name| {
         text.replace(&format!("{{{name}}}"), &format!("{{{name}.{nth}}}"))
     })
 }

@@ -6,6 +6,7 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::config::Dialect;
 use splitbrain_stack_model::ids::ProgramId;
 use splitbrain_stack_model::text::secrets::{Secrecy, secrecy};
+use splitbrain_stack_model::text::words;
 
 /// Larger tables, further columns and longer values are left out.
 const ROWS_MAX: usize = 5_000;
@@ -77,17 +78,6 @@ pub(crate) fn columns_query(dialect: Dialect, more: &str) -> String {
         }
     };
     query.replace("$MORE", more)
-}
-
-/// The lowercase words of a name such as `order_id` or `orderId`.
-pub fn words(name: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
-    for letter in name.chars() {
-        spaced.extend((previous.is_lowercase() && letter.is_uppercase()).then_some(' '));
-        spaced.push(if letter.is_alphanumeric() { letter.to_ascii_lowercase() } else { ' ' });
-        previous = letter;
-    }
-    spaced.split_whitespace().map(String::from).collect()
 }
 
 fn column_type(name: &str) -> Option<ColumnType> {

@@ -11,6 +11,7 @@ pub(super) mod pause;
 mod probe;
 mod races;
 mod recovery;
+pub(super) mod replay;
 mod rollout;
 mod services;
 pub(super) mod setup;

@@ -2,9 +2,10 @@
 
 use serde::Serialize;
 use splitbrain_stack_model::config::{Rule, System};
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::text::secrets::{HIDDEN, Secrets};
 use splitbrain_stack_run::check::{CHECK, Failure};
-use splitbrain_stack_run::record::{Record, bare, hide_column};
+use splitbrain_stack_run::record::{Record, hide_column};
 use splitbrain_term::text::shown;
 
 const ROWS_MAX: usize = 100;

@@ -15,8 +15,9 @@ use splitbrain_core::SharedSort;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{CallId, HostId, OperationId};
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_run::record::cluster::Cluster;
-use splitbrain_stack_run::record::{Call, CallKind, Record, bare, values};
+use splitbrain_stack_run::record::{Call, CallKind, Record, values};
 use splitbrain_stack_run::run::RunResult;
 
 pub(super) struct ClusterReport<'a> {

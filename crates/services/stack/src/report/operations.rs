@@ -2,8 +2,9 @@
 
 use serde_json::{Value, json};
 use splitbrain_core::End;
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_run::check::Failure;
-use splitbrain_stack_run::record::{Operation, bare};
+use splitbrain_stack_run::record::Operation;
 use splitbrain_term::text::wrapped;
 
 use super::rows::{Formatter, outcome};

@@ -11,9 +11,10 @@ use splitbrain_core::SharedSort;
 use splitbrain_machine::damage::{Action, Change, DamagedFile, merged};
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::Rule;
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::time::MS;
 use splitbrain_stack_run::check::Failure;
-use splitbrain_stack_run::record::{Frame, PowerCut, bare};
+use splitbrain_stack_run::record::{Frame, PowerCut};
 use splitbrain_term::text::{count, listed, plural, shown, wrapped};
 
 use super::code::citation;

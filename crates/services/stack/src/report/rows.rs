@@ -11,9 +11,10 @@ use splitbrain_stack_model::config::{Role, Rule, System};
 use splitbrain_stack_model::ids::{CallId, ConnectionId, FaultId, HostId, OperationId};
 use splitbrain_stack_model::protocol::Flow;
 use splitbrain_stack_model::recipe::fault::{FaultTarget, Trigger};
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::time::{MS, SECOND, duration};
 use splitbrain_stack_run::check::race::Race;
-use splitbrain_stack_run::record::{ChangeKind, EntryKind, Frame, Operation, bare};
+use splitbrain_stack_run::record::{ChangeKind, EntryKind, Frame, Operation};
 use splitbrain_stack_run::run::RunResult;
 use splitbrain_term::text::{shown, width};
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use splitbrain_stack_model::messages::mail::SEND;
+use splitbrain_stack_model::text::words;
 use splitbrain_stack_run::races::facts::{FactKind, Subject};
 use splitbrain_stack_run::races::outline::{Outline, RequestOutline, TableOutline, Write};
-use splitbrain_stack_run::record::snapshot::words;
 use splitbrain_term::text::{listed, shown, wrap};
 
 const WIDTH: usize = 80;

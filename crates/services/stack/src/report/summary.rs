@@ -315,6 +315,10 @@ impl<'a> Summary<'a> {
                 connections.map(|name| format!("{name}, which {} cannot repeat", client.name)),
             );
         }
+        if self.trials.is_none() {
+            let writes = self.system.not_repeated().map(|name| shown(name, 80));
+            gaps.extend(writes.map(|name| format!("{name}, which no session repeats")));
+        }
         let unsuccessful = self.totals.unsuccessful.iter().filter_map(|(kind, got)| {
             Some(format!("{kind}, which never succeeded; it got {}", got.as_ref()?))
         });

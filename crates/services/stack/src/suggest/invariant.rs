@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use splitbrain_stack_model::collect::set_of;
-use splitbrain_stack_run::record::snapshot::{Column, ColumnType, Snapshot, Table, words};
+use splitbrain_stack_model::text::words;
+use splitbrain_stack_run::record::snapshot::{Column, ColumnType, Snapshot, Table};
 
 /// Decimals are stored as integers with this many fractional digits.
 const DIGITS: usize = 9;

@@ -6,7 +6,8 @@ use splitbrain_machine::wire::DEFAULT_DATE;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::protocol::Resource;
-use splitbrain_stack_run::record::snapshot::{Column, ColumnType, Snapshot, Table, words};
+use splitbrain_stack_model::text::words;
+use splitbrain_stack_run::record::snapshot::{Column, ColumnType, Snapshot, Table};
 use splitbrain_stack_run::record::{CallKind, Record};
 
 use super::invariant::{Aggregate, Invariant, Total, numbers};

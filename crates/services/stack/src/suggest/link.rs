@@ -11,8 +11,9 @@ use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::protocol::Resource;
 use splitbrain_stack_model::recipe::side_effect::{Expectation, Finder, PLACEHOLDER, SideEffect};
 use splitbrain_stack_model::text::secrets::HIDDEN;
+use splitbrain_stack_model::text::words;
 use splitbrain_stack_run::check::side_effects;
-use splitbrain_stack_run::record::snapshot::{Snapshot, words};
+use splitbrain_stack_run::record::snapshot::Snapshot;
 use splitbrain_stack_run::record::{Call, CallKind, Record};
 
 use super::invariant::check_name;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::client::exchange::Exchange;
+use splitbrain_stack_lists::exchange::Exchange;
 
 /// An entry that may be one of two for the same request.
 pub(super) struct Copy {

@@ -7,12 +7,13 @@ use anyhow::{Context, Result};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use splitbrain_stack_lists::is_login_password;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::dotenv::Variables;
 use splitbrain_stack_model::messages::http::escape;
 
 use super::description::Description;
-use super::names::{ends_with, is_one_of, is_password, mentions, normalized, shape};
+use super::names::{ends_with, is_one_of, mentions, normalized, shape};
 use super::operation::{FORM, Input, Operation, path_of};
 use super::request::{List, Request};
 use super::rows::{Row, sent_fields};
@@ -70,7 +71,7 @@ pub(super) fn add<'a>(
         // A Basic header is encoded in advance, so it cannot contain a generated name.
         let is_basic = login.is_none() && list.security.accepts(BASIC);
         let mut overrides = identity(signup, &account);
-        overrides.retain(|name, _| is_basic || is_password(name));
+        overrides.retain(|name, _| is_basic || is_login_password(name));
         let mut request = once(list, signup, &overrides)?;
         account = sent_fields(&request.entry);
         add_nested_fields(&request.entry["json"], &mut account);
@@ -179,7 +180,7 @@ fn password_flow<'a>(
 fn identity(form: &Operation<'_>, account: &Overrides) -> Overrides {
     let fields = form.body_fields().into_iter().filter_map(|field| {
         let name = normalized(field.name);
-        let value = if is_password(field.name) {
+        let value = if is_login_password(field.name) {
             "{env.PASSWORD}".into()
         } else if mentions(field.name, "username email login identifier identity")
             || is_one_of(&name, "user name")

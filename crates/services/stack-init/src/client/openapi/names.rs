@@ -1,19 +1,6 @@
 //! Compares the names of paths and fields, whatever their case and separators.
 
-use splitbrain_stack_model::text::secrets::Credential;
-
-/// Splits `petTypeID` or `/pet-type/id` into lowercase words.
-pub(super) fn words(name: &str) -> Vec<String> {
-    let (mut spaced, mut previous) = (String::new(), ' ');
-    for it in name.chars() {
-        if it.is_uppercase() && previous.is_lowercase() {
-            spaced.push(' ');
-        }
-        spaced.push(if it.is_alphanumeric() { it.to_ascii_lowercase() } else { ' ' });
-        previous = it;
-    }
-    spaced.split_whitespace().map(String::from).collect()
-}
+use splitbrain_stack_model::text::words;
 
 pub(super) fn normalized(name: &str) -> String {
     words(name).concat()
@@ -62,12 +49,6 @@ pub(super) fn is_id(name: &str) -> bool {
 pub(super) fn is_identifying(name: &str) -> bool {
     ends_with(name, "name username nickname login handle email title slug sku key reference label")
         || normalized(name) == "code"
-}
-
-/// Whether it is the password of an account, as opposed to a one-time code or an app's secret.
-pub(crate) fn is_password(name: &str) -> bool {
-    let others = "secret credential credentials code otp totp mfa pin mnemonic phrase answer";
-    Credential::named(name) == Some(Credential::Password) && !mentions(name, others)
 }
 
 /// Splits a foreign key such as `petTypeId` into `pettype` and `id`.

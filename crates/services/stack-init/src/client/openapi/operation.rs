@@ -9,9 +9,10 @@ use openapiv3::{
 };
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
+use splitbrain_stack_lists::is_login_password;
 
 use super::description::{Description, child, entries, items};
-use super::names::{is_one_of, is_password, mentions, noun, shape};
+use super::names::{is_one_of, mentions, noun, shape};
 use super::schema::{Field, Schema};
 use crate::project::regex;
 
@@ -116,7 +117,9 @@ impl<'a> Operation<'a> {
     }
 
     pub(super) fn takes_password(&self) -> bool {
-        self.body_fields().iter().any(|it| is_password(it.name) && it.schema.kind() != "boolean")
+        self.body_fields()
+            .iter()
+            .any(|it| is_login_password(it.name) && it.schema.kind() != "boolean")
     }
 
     pub(super) fn is_target_of(&self, link: &LinkOperation) -> bool {

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::names::{is_id, normalized, singular, split_key, words};
+use splitbrain_stack_model::text::words;
+
+use super::names::{is_id, normalized, singular, split_key};
 use super::operation::Operation;
 use super::schema::Schema;
 

@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use splitbrain_core::SharedSort;
+use splitbrain_stack_lists::client_draft::ClientDraft;
+use splitbrain_stack_lists::document::Names;
 use splitbrain_stack_model::collect::{map_of, set_of};
 use splitbrain_stack_model::messages::http::placeholders;
 use splitbrain_term::text::shown;
@@ -23,8 +25,6 @@ use super::rows::{Row, sent_fields};
 use super::scalars::Variant;
 use super::security::Security;
 use super::values::{Generator, Overrides, UPLOAD};
-use crate::client::client_draft::ClientDraft;
-use crate::document::Names;
 
 const REQUESTS_MAX: usize = 50;
 const REQUESTS_PER_RESOURCE: usize = 6;

@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use openapiv3::LinkOperation;
 use serde_json::Value;
 use splitbrain_stack_model::messages::http::escape;
+use splitbrain_stack_model::text::words;
 
 use super::description::entries;
-use super::names::{is_id, is_one_of, normalized, noun, shape, singular, split_key, words};
+use super::names::{is_id, is_one_of, normalized, noun, shape, singular, split_key};
 use super::operation::Operation;
 
 const ENVELOPES: &str = "data result payload response body value record attributes";

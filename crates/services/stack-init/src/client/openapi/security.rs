@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use openapiv3::{APIKeyLocation, SecurityRequirement, SecurityScheme};
 
+use splitbrain_stack_model::text::words;
+
 use super::description::{Description, child, entries};
-use super::names::{mentions, words};
+use super::names::mentions;
 use super::operation::{Location, Operation};
 use crate::project::regex;
 

@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::{Map, Value, json};
+use splitbrain_stack_lists::is_login_password;
 use splitbrain_stack_model::messages::http::escape;
 use splitbrain_stack_model::text::secrets::is_secret_name;
 
 use super::description::{entries, items};
 use super::names::{
-    ends_with, is_id, is_identifying, is_one_of, is_password, mentions, normalized, singular,
-    split_key,
+    ends_with, is_id, is_identifying, is_one_of, mentions, normalized, singular, split_key,
 };
 use super::rows::Rows;
 use super::scalars::{self, Variant};
@@ -135,7 +135,7 @@ impl<'a> Generator<'a> {
             _ if self.allows_files && schema.is_file() => {
                 Some(json!({ "file": UPLOAD, "type": "image/png" }))
             }
-            _ if is_password(name) => Some("{env.PASSWORD}".into()),
+            _ if is_login_password(name) => Some("{env.PASSWORD}".into()),
             _ => {
                 let example = example.as_str().filter(|_| !is_secret_name(name));
                 scalars::string(name, schema, example, self.variant, self.offset).map(Value::from)
@@ -229,7 +229,7 @@ impl<'a> Generator<'a> {
 }
 
 fn is_login_field(name: &str) -> bool {
-    is_password(name) || mentions(name, "username email login identifier identity")
+    is_login_password(name) || mentions(name, "username email login identifier identity")
 }
 
 /// Whether a field is safe to fill in when the schema doesn't say which ones are needed.

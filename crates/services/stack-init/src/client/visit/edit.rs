@@ -1,12 +1,21 @@
 //! Changes the text of a `system.toml`, and keeps the user's comments and layout.
 
 use std::ops::Range;
+use std::path::Path;
 
+use anyhow::{Context, Result};
 use splitbrain_core::SharedSort;
+use splitbrain_stack_model::config::read_limited;
 use toml::de::{DeTable, DeValue};
 
+/// The file's text, with Unix line endings.
+pub(crate) fn read_config(file: &Path) -> Result<String> {
+    let text = read_limited(file).with_context(|| format!("failed to read {}", file.display()))?;
+    Ok(text.replace("\r\n", "\n"))
+}
+
 /// Removes a client, whether it is written inline or as tables.
-pub(super) fn without_client(text: &str, client: &str) -> String {
+pub(crate) fn without_client(text: &str, client: &str) -> String {
     let Ok(file) = DeTable::parse(text) else { return text.into() };
     // In `clients = { ... }`, other clients share its line. Adding one to that table is an error.
     let clients = file.get_ref().get("clients").filter(|it| !text[it.span()].starts_with('{'));
@@ -37,7 +46,7 @@ pub(super) fn without_client(text: &str, client: &str) -> String {
     (kept + &comments).trim_end().to_owned() + "\n"
 }
 
-fn collect_spans(value: &toml::Spanned<DeValue<'_>>, spans: &mut Vec<Range<usize>>) {
+pub(super) fn collect_spans(value: &toml::Spanned<DeValue<'_>>, spans: &mut Vec<Range<usize>>) {
     spans.push(value.span());
     match value.get_ref() {
         DeValue::Table(table) => table.values().for_each(|it| collect_spans(it, spans)),

@@ -8,15 +8,16 @@ use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_model::messages::http::Message;
 use splitbrain_stack_run::output::create_directory;
+use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
-
-use crate::client::exchange::Exchange;
 
 const START: &str = "{\"log\":{\"version\":\"1.2\",\"entries\":[";
 const END: &str = "\n]}}\n";
@@ -84,8 +85,9 @@ impl Journal {
 fn entry(exchange: &Exchange) -> Value {
     let Exchange { request, response, .. } = exchange;
     let sent = exchange.has_sent_messages.then(|| json!({ "type": "send" }));
+    let time = exchange.answered.map(|it| OffsetDateTime::UNIX_EPOCH + Duration::from_nanos(it));
     json!({
-        "startedDateTime": exchange.answered.and_then(|time| time.format(&Rfc3339).ok()),
+        "startedDateTime": time.and_then(|time| time.format(&Rfc3339).ok()),
         "request": {
             "method": request.method,
             "url": format!("{}{}", exchange.origin, request.target),

@@ -9,6 +9,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use splitbrain_core::SharedSort;
+use splitbrain_stack_lists::body_draft::string;
+use splitbrain_stack_lists::client_draft::ClientDraft;
+use splitbrain_stack_lists::credentials::last_key;
+use splitbrain_stack_lists::document::{inline, wrap};
+use splitbrain_stack_lists::translate::respell;
 use splitbrain_stack_model::config::dotenv::Variables;
 use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_model::config::{self, AS_NUMBER, Loader, METHODS};
@@ -16,17 +21,13 @@ use splitbrain_stack_model::messages::http::{
     JsonStep, escape, form_decode, form_decode_template, is_json, json_scalar, map_json_scalars,
     map_literals,
 };
+use splitbrain_stack_model::text::words;
 use splitbrain_stack_run::output::write_out;
-use splitbrain_stack_run::record::snapshot::words;
 use splitbrain_term::text::{listed, shown};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::credentials::last_key;
-use super::translate::respell;
-use crate::client::body_draft::string;
-use crate::client::client_draft::{ClientDraft, saved_credentials};
-use crate::document::{inline, wrap};
+use crate::client::client_files::{save_files, saved_credentials};
 use crate::files::Changes;
 
 /// A shorter value is only replaced in the field that the user has named.
@@ -85,7 +86,7 @@ pub fn move_secrets(file: &Path, only: Option<&str>, names: &[String]) -> Result
     let mut changes = Changes::default();
     let mut summary = String::new();
     for (client, draft, templates) in drafts {
-        draft.save_files(&mut changes, &directory, client)?;
+        save_files(&draft, &mut changes, &directory, client)?;
         for (path, template) in templates {
             changes.write(&path, template.as_bytes())?;
         }

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_stack_lists::exchange::{Exchange, REQUESTS_MAX, Visit};
 use splitbrain_stack_model::messages::http::split_origin;
 use splitbrain_term::text::{listed, shown};
-
-use crate::client::exchange::{Exchange, REQUESTS_MAX, Visit};
 
 /// The site of every address on this computer or its network.
 const LOCAL: &str = "";

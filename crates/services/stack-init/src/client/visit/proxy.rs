@@ -11,20 +11,18 @@ use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::ops::ControlFlow;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, Result};
 pub use listener::listen;
 use listener::{BrowserRequest, Incoming, Route};
 use splitbrain_images::host::Host;
+use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::{ConnectionId, HostId};
 use splitbrain_stack_model::time::{MS, SECOND};
 use splitbrain_stack_run::backend::RawRequest;
 use splitbrain_stack_run::run::{Halt, LiveSystem};
-use time::OffsetDateTime;
-
-use crate::client::exchange::Exchange;
 
 const STEP: u64 = 50 * MS;
 /// A request that takes longer may be a long poll, so the next one doesn't wait for it.
@@ -46,13 +44,15 @@ pub(super) enum Event<'a> {
     Foreign(String),
     /// A request was refused because of its size.
     TooLarge,
+    /// Nothing has happened for a moment.
+    Idle,
 }
 
 /// Receives each event, and decides whether the recording continues.
 pub(super) type Observer<'a> = &'a mut dyn FnMut(Event<'_>) -> ControlFlow<()>;
 
-struct Recorder<'a, 'system> {
-    live: &'a mut LiveSystem<'system>,
+struct Recorder<'a, 'run, 'system> {
+    live: &'a mut LiveSystem<'run, 'system>,
     client: HostId,
     connections: BTreeMap<u64, Connection>,
     observer: Observer<'a>,
@@ -98,7 +98,7 @@ impl Proxy {
     /// Records until the run is canceled or the observer has had enough.
     pub(super) fn record<'a>(
         self,
-        live: &'a mut LiveSystem<'_>,
+        live: &'a mut LiveSystem<'_, '_>,
         client: HostId,
         observer: Observer<'a>,
     ) -> Result<(), Halt> {
@@ -116,19 +116,26 @@ impl Proxy {
     }
 }
 
-impl Recorder<'_, '_> {
+impl Recorder<'_, '_, '_> {
     fn run(&mut self, incoming: &Receiver<Incoming>) -> Result<(), Halt> {
         while !self.is_done {
             let start = Instant::now();
             let next = incoming.recv_timeout(Duration::from_nanos(STEP));
             let waited = u64::try_from(start.elapsed().as_nanos()).unwrap_or(STEP);
             match next {
-                Ok(Incoming::Request(number, request)) => self.start(number, *request)?,
+                // A test that polls must also see the time pass.
+                Ok(Incoming::Request(number, request)) => {
+                    self.live.advance(waited.min(STEP))?;
+                    self.start(number, *request)?;
+                }
                 Ok(other) => {
                     self.on_message(other);
                     self.live.advance(waited.clamp(MS, STEP))?;
                 }
-                Err(_) => self.live.advance(STEP)?,
+                Err(_) => {
+                    self.live.advance(STEP)?;
+                    self.notify(Event::Idle);
+                }
             }
             self.pass_on_responses();
         }
@@ -136,7 +143,8 @@ impl Recorder<'_, '_> {
     }
 
     fn start(&mut self, number: u64, request: BrowserRequest) -> Result<(), Halt> {
-        let BrowserRequest { to, exchange, reply } = request;
+        let BrowserRequest { to, mut exchange, reply } = request;
+        exchange.sent = now();
         let is_tunnel = exchange.live_connection().is_some();
         let method = exchange.request.method.clone();
         let bytes = wire::encode_request(&exchange);
@@ -190,18 +198,11 @@ impl Recorder<'_, '_> {
     fn close(&mut self, connection: Connection) {
         let Connection { id, mut exchange, browser, .. } = connection;
         self.live.end_stream(id);
-        let reply = self.live.finish(id);
+        self.live.finish(id, &mut exchange);
         if exchange.answered.is_none() {
             _ = browser.send(wire::error_response(502, "the service closed the connection"));
-            exchange.answered = Some(OffsetDateTime::now_utc());
+            exchange.answered = Some(now());
         }
-        // A tunnel and an oversized response have only the head that `pass_on` has parsed.
-        if exchange.live_connection().is_none() && reply.read_error.is_none() {
-            exchange.response = reply.response;
-        }
-        exchange.tables = reply.tables;
-        exchange.possible_writes = reply.possible_writes;
-        exchange.read_error = reply.read_error;
         self.notify(Event::Finished(exchange.into()));
     }
 
@@ -222,11 +223,17 @@ impl Connection {
         self.buffer.extend(bytes);
         let Some(head) = wire::take_head(&mut self.buffer) else { return true };
         self.exchange.response = wire::parse_head(&head);
-        self.exchange.answered = Some(OffsetDateTime::now_utc());
+        self.exchange.answered = Some(now());
         let mut start = wire::head_for_browser(&head, self.exchange.is_asset());
         start.append(&mut self.buffer);
         self.browser.send(start).is_ok()
     }
+}
+
+/// The real time, in nanoseconds since 1970.
+fn now() -> u64 {
+    let time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    time.as_nanos().try_into().unwrap_or(u64::MAX)
 }
 
 /// Returns the listeners, and the port at which the user's browser reaches them.

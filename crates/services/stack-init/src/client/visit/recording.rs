@@ -3,14 +3,14 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use splitbrain_stack_lists::document::wrap;
+use splitbrain_stack_lists::exchange::{Exchange, REQUESTS_MAX, Visit};
 use splitbrain_stack_run::output::write_out;
 use splitbrain_term::text::shown;
 
 use super::journal::Journal;
 use super::proxy::Event;
 use super::summary;
-use crate::client::exchange::{Exchange, REQUESTS_MAX, Visit};
-use crate::document::wrap;
 use crate::project::shell::quote;
 
 pub(super) struct Recording {
@@ -45,6 +45,7 @@ impl Recording {
             Event::Foreign(site) => {
                 _ = write_out(&format!("  403 refused a request from {}\n", shown(&site, 48)));
             }
+            Event::Idle => {}
             Event::TooLarge => {
                 _ = write_out("  400 refused a request of more than 16 MiB\n");
                 self.visit.add_oversized_request();

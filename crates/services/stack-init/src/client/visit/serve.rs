@@ -10,7 +10,7 @@ use splitbrain_stack_model::config::{self, Role};
 use splitbrain_stack_run::output::write_out;
 use splitbrain_stack_run::runner::{NoSimulation, Runner};
 
-use super::command::error;
+use super::bench::error;
 use super::proxy::Proxy;
 
 /// Runs the system in `file` without its clients, and forwards `port` to `machine` until `stop` is

@@ -1,18 +1,19 @@
 //! What `init` prints while it records, and about the list that it has added.
 
 use serde_json::Value;
+use splitbrain_stack_lists::body_draft::upload_path;
+use splitbrain_stack_lists::client_draft::ClientDraft;
+use splitbrain_stack_lists::document::wrap;
+use splitbrain_stack_lists::exchange::{Exchange, Visit};
+use splitbrain_stack_lists::regex;
+use splitbrain_stack_lists::replay::{Difference, Replay, data_tables};
+use splitbrain_stack_lists::translate::Translation;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_run::output::redacted;
 use splitbrain_term::text::{listed, plural, shown, width};
 
-use super::replay::{Difference, Replay, data_tables};
-use super::translate::Translation;
-use crate::client::body_draft::upload_path;
-use crate::client::client_draft::ClientDraft;
-use crate::client::exchange::{Exchange, Visit};
-use crate::document::wrap;
 use crate::project::shell::quote;
 
 const NAMES_MAX: usize = 6;
@@ -110,7 +111,7 @@ pub(super) fn kept_values(translation: &Translation, file: &str) -> String {
 }
 
 pub(super) fn difference(difference: &Difference, draft: &ClientDraft, advice: &str) -> String {
-    let Difference { pass, request, expected, actual, error } = difference;
+    let Difference { pass, request, expected, actual, error, .. } = difference;
     let fields: &Value = &draft.requests[*request];
     let name = METHODS
         .iter()
@@ -135,12 +136,14 @@ pub(super) fn difference(difference: &Difference, draft: &ClientDraft, advice: &
     )
 }
 
-fn row(label: &str, text: &str) -> String {
-    let lines = wrap(&" ".repeat(13), text);
+pub(super) fn row(label: &str, text: &str) -> String {
+    // A no-break space keeps each method on the line of its path.
+    let text = regex!(r"\b([A-Z]{3,6}) /").replace_all(text, "$1\u{a0}/");
+    let lines = wrap(&" ".repeat(13), &text).replace('\u{a0}', " ");
     lines.get(13..).map(|rest| format!("  {label:11}{rest}")).unwrap_or_default()
 }
 
-fn names(all: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+pub(super) fn names(all: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let all = set_of(all.into_iter().map(|it| shown(&redacted(it.as_ref()), 50)));
     let more = (all.len() > NAMES_MAX).then(|| format!("{} more", all.len() - NAMES_MAX));
     listed(&Vec::from_iter(all.into_iter().take(NAMES_MAX).chain(more)))

@@ -7,15 +7,13 @@ mod secrets;
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
+use splitbrain_stack_lists::exchange::{Exchange, Visit};
+use splitbrain_stack_lists::replay::Standard;
+use splitbrain_stack_lists::translate::{Guesses, Hints, Translation, Translations};
 use splitbrain_stack_model::config::{self, Request};
 use splitbrain_stack_model::messages::http::Message;
-use splitbrain_stack_run::run::Reply;
 
 use super::edit;
-use super::replay::compare;
-use super::sources::Sources;
-use super::translate::{Translation, Translations};
-use crate::client::exchange::{Exchange, Visit};
 
 const SYSTEM: &str = "[machines]\nweb = 'serve'\n";
 
@@ -46,10 +44,19 @@ fn exchange(text: &str) -> Exchange {
 
 fn translate(exchanges: &[Exchange]) -> Translation {
     let stop = AtomicBool::new(false);
-    let declared = splitbrain_stack_model::text::secrets::Secrets::default();
-    let mut translations =
-        Translations::new(Sources::new(exchanges, &stop), &["web"], &[], &declared);
-    translations.translate(&BTreeSet::new()).ok().unwrap()
+    let system = config::parse(&format!("{SYSTEM}[clients]\nv = 'visit'")).unwrap();
+    let hints = Hints::default();
+    Translations::new(exchanges, &system, &hints, &stop).translate(&Guesses::default()).unwrap()
+}
+
+fn compare(
+    recorded: Option<&Exchange>,
+    replayed: &Exchange,
+    pass: u64,
+) -> Option<(String, String)> {
+    let standard =
+        recorded.map_or(Standard::Success, |it| Standard::Visit(std::slice::from_ref(it)));
+    standard.compare((0, &Request::default()), replayed, pass)
 }
 
 /// The list must contain each expected text, unless that starts with `!`.
@@ -264,8 +271,8 @@ fn a_replay_notices_a_rejection_with_the_same_status() {
         (None, r#"200|{"success":false}"#),
     ] {
         let recorded = recorded.map(|it| exchange(&format!("POST / => {it}")));
-        let reply = Reply { response: message(response), ..Reply::default() };
-        assert!(compare(&Request::default(), recorded.as_ref(), &reply, 2).is_some(), "{response}");
+        let reply = Exchange { response: message(response), ..Exchange::default() };
+        assert!(compare(recorded.as_ref(), &reply, 2).is_some(), "{response}");
     }
 }
 
@@ -295,9 +302,12 @@ fn a_replay_must_match_the_status_redirect_and_tables() {
         ("302|location: /orders/new|", "orders tags", 1, true),
         ("200", "orders tags", 1, true),
     ] {
-        let reply =
-            Reply { response: message(response), tables: tables(written), ..Reply::default() };
-        let found = compare(&Request::default(), Some(&recorded), &reply, pass);
+        let reply = Exchange {
+            response: message(response),
+            tables: tables(written),
+            ..Exchange::default()
+        };
+        let found = compare(Some(&recorded), &reply, pass);
         assert_eq!(found.is_some(), differs, "{response} {written} {pass}");
     }
 }
@@ -307,10 +317,29 @@ fn a_replay_must_repeat_a_write_whose_effect_is_unknown() {
     let possible_writes = BTreeSet::from(["orders".to_owned()]);
     let recorded =
         Exchange { possible_writes: possible_writes.clone(), ..exchange("POST / => 200") };
-    let without = Reply { response: message("200"), ..Reply::default() };
-    assert!(compare(&Request::default(), Some(&recorded), &without, 1).is_some());
-    let with = Reply { possible_writes, ..without };
-    assert!(compare(&Request::default(), Some(&recorded), &with, 1).is_none());
+    let without = Exchange { response: message("200"), ..Exchange::default() };
+    assert!(compare(Some(&recorded), &without, 1).is_some());
+    let with = Exchange { possible_writes, ..without };
+    assert!(compare(Some(&recorded), &with, 1).is_none());
+}
+
+#[test]
+fn a_write_waits_a_second_if_its_visitor_did() {
+    const MS: u64 = 1_000_000;
+    let visit = [
+        ("GET /", 0),
+        ("POST /a", 40_000),
+        ("GET /", 40_900),
+        ("POST /b", 41_200),
+        ("POST /c", 41_300),
+    ];
+    let visit =
+        visit.map(|(it, ms)| Exchange { sent: ms * MS, ..exchange(&format!("{it} => 200")) });
+
+    let Translation { draft, shortened_pauses, .. } = translate(&visit);
+    let pauses = Vec::from_iter(draft.requests.iter().map(|it| it["pause"].as_str().unwrap_or("")));
+    assert_eq!(pauses, ["", "1s", "", "1s", ""]);
+    assert_eq!(Vec::from_iter(shortened_pauses), [1, 2, 3]);
 }
 
 #[test]
@@ -331,8 +360,8 @@ fn pages_that_share_a_path_are_told_apart() {
     assert!(super::summary::exchange_line(&writer).ends_with("save wrote to tasks\n"));
     for (query, differs) in [("action=show&id=2", false), ("action=login", true)] {
         let response = message(&format!("302|location: /?{query}|"));
-        let reply = Reply { response, ..Reply::default() };
-        assert_eq!(compare(&Request::default(), Some(&recorded), &reply, 1).is_some(), differs);
+        let reply = Exchange { response, ..Exchange::default() };
+        assert_eq!(compare(Some(&recorded), &reply, 1).is_some(), differs);
     }
 }
 

@@ -107,11 +107,13 @@ def attempt(options: argparse.Namespace, order: int = 0, delay: float = 0) -> Ou
         run(options.reset)
     users = Users(options.url)
     for step in RACE["before"]:
+        time.sleep(step.get("pause", 0))
         status, _ = users.send(step)
         if status >= "400" and not step.get("is_rejected"):
             raise OSError(f"{step['send']} got {status} before the race")
     for statement in RACE["prepare"]:
         run(options.sql, statement)
+    time.sleep(max(step.get("pause", 0) for step in RACE["at_once"]))
 
     queries = RACE["queries"] if options.sql else []
     before = {query: float(run(options.sql, query)) for query in queries}

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use splitbrain_stack_model::config::{AS_NUMBER, Request, System};
 use splitbrain_stack_model::messages::http::{Body, expand, form_decode, placeholders};
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::text::secrets::{Credential, Secrecy, named_secrets, secrecy};
 
 use crate::races::vary::walk;
-use crate::record::bare;
 
 /// Keeps a field such as `pwd` apart from the shell's own variables.
 const PREFIX: &str = "RACE_";

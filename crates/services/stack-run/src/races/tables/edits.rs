@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 
 use splitbrain_stack_model::config::Dialect;
 use splitbrain_stack_model::recipe::pair::Counter;
+use splitbrain_stack_model::text::{bare, words};
 
 use super::{Column, Table};
 use crate::races::facts::{Row, decimal, millionths};
-use crate::record::bare;
-use crate::record::snapshot::words;
 
 /// A column with one of these words in its name may be the limit of a counter.
 const LIMITS: [&str; 8] =

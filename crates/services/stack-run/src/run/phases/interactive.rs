@@ -1,37 +1,27 @@
 //! A fault-free run whose HTTP requests come from the caller instead of from the clients.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use serde_json::Value;
-use splitbrain_stack_model::ids::{CallId, ConnectionId, HostId};
-use splitbrain_stack_model::messages::http::Message;
+use splitbrain_stack_lists::exchange::Exchange;
+use splitbrain_stack_lists::regex;
+use splitbrain_stack_model::ids::{CallId, ConnectionId};
 use splitbrain_stack_model::protocol::{DataEffect, Resource};
 use splitbrain_stack_model::recipe::fault::Recipe;
 
 use super::startup::bring_up_all;
 use crate::backend::{Backend, RawRequest, Signal};
 use crate::check::cause;
+use crate::record::Call;
+use crate::record::logs::LogFiles;
 use crate::run::coordinator::{Environment, Run};
 use crate::run::result::Halt;
 use crate::run::startup_errors::with_logs;
-use crate::run::world::{TICK, Tap};
+use crate::run::world::{Tap, World};
 
-pub struct LiveSystem<'a> {
-    run: Run<'a>,
-}
-
-#[derive(Default)]
-pub struct Reply {
-    /// The status is 0 if there was no response.
-    pub response: Message,
-    /// The SQL tables that the request changed before it responded.
-    pub tables: BTreeSet<String>,
-    /// The tables and SQL functions of its other writes, whose effect the database doesn't report.
-    pub possible_writes: BTreeSet<String>,
-    /// The last error that a server reported to the service.
-    pub error: Option<String>,
-    /// Why the response could not be read.
-    pub read_error: Option<String>,
+pub struct LiveSystem<'r, 'a> {
+    pub(super) run: &'r mut Run<'a>,
+    /// How many passes have been replayed. Each has its own generated IDs.
+    pub(super) passes: u64,
 }
 
 /// Starts the machines, with their wall clocks this far ahead.
@@ -39,32 +29,23 @@ pub fn interact<T>(
     environment: Environment<'_>,
     backend: &mut dyn Backend,
     clock_shift_ms: i64,
-    work: impl FnOnce(&mut LiveSystem<'_>) -> Result<T, Halt>,
+    work: impl FnOnce(&mut LiveSystem<'_, '_>) -> Result<T, Halt>,
 ) -> Result<T, Halt> {
     let system = environment.system;
     system.hosts.keys().for_each(|it| backend.signal(it, Signal::ShiftClock(clock_shift_ms)));
     let recipe = Recipe::fault_free(system.file.clone(), u64::from(clock_shift_ms != 0));
-    let mut live = LiveSystem { run: Run::new(environment, &recipe, backend) };
-    let result = bring_up_all(&mut live.run).and_then(|()| work(&mut live));
-    result.map_err(|halt| with_logs(&live.run.world, halt))
+    let run = &mut Run::new(environment, &recipe, backend);
+    let result = bring_up_all(run).and_then(|()| work(&mut LiveSystem { run, passes: 0 }));
+    result.map_err(|halt| with_logs(&run.world, halt))
 }
 
-impl LiveSystem<'_> {
+impl LiveSystem<'_, '_> {
     pub fn now(&self) -> u64 {
         self.run.world.now()
     }
 
     pub fn advance(&mut self, time: u64) -> Result<(), Halt> {
         self.run.advance(time)
-    }
-
-    /// Pauses for as long as a request list does between two requests.
-    pub fn wait_for_turn(&mut self) -> Result<(), Halt> {
-        self.advance(TICK - self.now() % TICK)
-    }
-
-    pub fn placeholders(&mut self, client: HostId) -> BTreeMap<String, Value> {
-        self.run.system.program(client).list_values(&self.run.world.arguments(client))
     }
 
     pub fn send(&mut self, request: RawRequest) -> ConnectionId {
@@ -98,38 +79,70 @@ impl LiveSystem<'_> {
         self.run.until(timeout, |run| run.world.requests.get(id).response.is_some())
     }
 
-    pub fn finish(&mut self, id: ConnectionId) -> Reply {
+    /// Fills in the response, and what the request has done.
+    pub fn finish(&mut self, id: ConnectionId, exchange: &mut Exchange) {
         let world = &mut self.run.world;
-        let (response, request) = (world.requests.finish(id), world.requests.get(id).call);
-        let record = &world.record;
-        let later = (request.map_or(usize::MAX, |it| it.0 + 1)..record.calls.len()).map(CallId);
-        let later = later.map(|it| (it, &record.calls[it]));
-        let (mut tables, mut error) = (BTreeSet::new(), None);
-        let mut possible_writes = BTreeSet::new();
-        for (_, call) in later.filter(|(id, _)| Some(record.root(*id)) == request) {
-            if call.is_error() {
-                error = Some(cause::describe(world.system, call));
-            } else if let Resource::Table(name) = &call.kind.signature.resource
-                && call.effect() == DataEffect::Changed
-                && !call.is_commit()
-            {
-                // An open transaction counts, because some frameworks commit after responding.
-                tables.insert(name.clone());
-            } else if let Resource::Table(name) | Resource::Function(name) =
-                &call.kind.signature.resource
-                && matches!(call.effect(), DataEffect::Changed | DataEffect::Unknown)
-                && call.response.is_some()
-                && !call.is_commit()
-            {
-                possible_writes.insert(name.clone());
-            }
+        let response = world.requests.finish(id);
+        exchange.read_error.clone_from(&world.requests.get(id).error);
+
+        // A tunnel and an oversized response have only the head that their reader has parsed.
+        if exchange.live_connection().is_none() && exchange.read_error.is_none() {
+            exchange.response = response;
         }
-        error.iter_mut().for_each(|it| record.secrets.hide(it));
-        let read_error = world.requests.get(id).error.clone();
-        Reply { response, tables, possible_writes, error, read_error }
+
+        let Some(request) = world.requests.get(id).call else { return };
+        let record = &world.record;
+        let later = (request.0 + 1..record.calls.len()).map(CallId);
+        let caused = later.filter(|call| record.root(*call) == request);
+        note_effects(world, caused.map(|call| &record.calls[call]), exchange);
     }
 
-    pub fn logs(&self) -> crate::record::logs::LogFiles {
+    pub fn logs(&self) -> LogFiles {
         self.run.world.record.log_files(self.run.system)
     }
+}
+
+/// Notes what the calls that a request has caused did to the tables.
+pub(super) fn note_effects<'c>(
+    world: &World<'_>,
+    calls: impl Iterator<Item = &'c Call>,
+    exchange: &mut Exchange,
+) {
+    let mut emptied = BTreeSet::new();
+
+    for call in calls {
+        if call.is_error() {
+            let mut error = cause::describe(world.system, call);
+            world.record.secrets.hide(&mut error);
+            exchange.server_error = Some(error);
+            continue;
+        }
+        if call.is_commit() || call.response.is_none() {
+            continue;
+        }
+
+        let (resource, verb) = (&call.kind.signature.resource, &call.kind.signature.verb);
+        match (resource, call.effect()) {
+            // An open transaction counts, because some frameworks commit after responding.
+            (Resource::Table(name), DataEffect::Changed) => exchange.tables.insert(name.clone()),
+            (
+                Resource::Table(name) | Resource::Function(name),
+                DataEffect::Changed | DataEffect::Unknown,
+            ) => exchange.possible_writes.insert(name.clone()),
+            (Resource::Table(name), _) => exchange.read_tables.insert(name.clone()),
+            _ => false,
+        };
+
+        if matches!(resource, Resource::Table(_)) && call.may_write() {
+            exchange.is_reset |= verb == "TRUNCATE";
+            emptied.extend(emptied_tables(&call.text));
+        }
+    }
+    exchange.is_reset |= emptied.len() > 1;
+}
+
+/// The tables from which some statements delete every row.
+fn emptied_tables(statements: &str) -> impl Iterator<Item = &str> {
+    let deletion = regex!(r"(?i)\bdelete\s+from\s+([^\s;]+)\s*(?:;|$)");
+    deletion.captures_iter(statements).filter_map(|found| Some(found.get(1)?.as_str()))
 }

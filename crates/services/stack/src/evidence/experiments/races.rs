@@ -190,9 +190,11 @@ fn note_untried_writes(system: &System, first: &RunResult, trials: &mut Trials, 
         others.partition(|call| system.program(call.to).is_service());
     let links = |calls: Vec<&Call>| set_of(calls.iter().map(|call| call.kind.link(system)));
 
+    let lacking = system.not_repeated().cloned();
     let has_checks = !system.checks.is_empty();
     for (names, why, is_excused) in [
         (missed, format!("could not be repeated for a new user. {IGNORE}"), false),
+        (set_of(lacking), format!("your tests send, but no session repeats. {IGNORE}"), false),
         (untried, format!("got no trial. {IGNORE}"), false),
         (links(to_services), "is not HTTP/1. Add a check, or pass --no-races".into(), has_checks),
         (links(to_servers), "is not HTTP/1 traffic to a service".into(), true),

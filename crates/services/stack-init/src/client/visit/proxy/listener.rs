@@ -7,11 +7,11 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::Duration;
 
+use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_model::config::Target;
 use splitbrain_stack_model::messages::http::{MESSAGE_MAX, Message, Reader, split_origin};
 
 use super::wire::error_response;
-use crate::client::exchange::Exchange;
 use crate::project::regex;
 
 const LOOPBACK: [IpAddr; 2] = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];

@@ -1,8 +1,7 @@
 //! The few changes that the recorder makes to requests and responses as it passes them on.
 
+use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_model::messages::http::{Message, Reader};
-
-use crate::client::exchange::Exchange;
 
 const HOP_HEADERS: [&str; 2] = ["connection", "keep-alive"];
 

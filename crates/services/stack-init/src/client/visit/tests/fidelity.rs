@@ -1,13 +1,13 @@
 //! A list must send the bytes that were recorded.
 
 use splitbrain_core::Rng;
+use splitbrain_stack_lists::body_draft::upload_path;
+use splitbrain_stack_lists::client_draft::ClientDraft;
+use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_model::config::{self, Builtin, variable_values};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader, read_multipart};
 
 use super::{SYSTEM, exchange, translate};
-use crate::client::body_draft::upload_path;
-use crate::client::client_draft::ClientDraft;
-use crate::client::exchange::Exchange;
 
 const FORM: &str = "application/x-www-form-urlencoded";
 

@@ -9,9 +9,10 @@ use std::collections::BTreeMap;
 
 use splitbrain_stack_model::config::{Role, System};
 use splitbrain_stack_model::ids::CallId;
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::time::SECOND;
 
-use crate::record::{Record, bare};
+use crate::record::Record;
 
 /// A call this long after a fault is a redelivery rather than a retry.
 const REDELIVERY_MIN: u64 = 5 * SECOND;

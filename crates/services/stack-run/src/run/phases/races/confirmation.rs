@@ -128,19 +128,26 @@ fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> 
     if matches!(pair.kind, PairKind::Days(_)) {
         return Some(pair.clone());
     }
-    let find = |side: usize| {
-        let named =
-            (0..driver.steps.len()).filter(|step| driver.steps[*step].name == requests[side]);
-        match Vec::from_iter(named)[..] {
-            [only] => Some(only),
-            ref all => all.contains(&pair.steps[side]).then_some(pair.steps[side]),
-        }
+
+    // Several sessions may have the same request. Within one, only its position tells them apart.
+    let candidates = |side: usize| {
+        let named = (0..driver.steps.len()).filter(|it| driver.steps[*it].name == requests[side]);
+        let named = Vec::from_iter(named);
+        let is_only_one = |step: &usize| {
+            let session = driver.steps[*step].session;
+            named.iter().all(|other| other == step || driver.steps[*other].session != session)
+        };
+        let saved = named.iter().filter(|step| **step == pair.steps[side]);
+        Vec::from_iter(saved.chain(named.iter().filter(|step| is_only_one(step))).copied())
     };
-    let steps = [find(A)?, find(B)?];
-    let is_possible = steps == pair.steps
-        || steps[A].cmp(&steps[B]) == pair.steps[A].cmp(&pair.steps[B])
-            && (pair.kind.has_two_users()
-                || driver.steps[steps[A]].client == driver.steps[steps[B]].client);
+    let is_possible = |[a, b]: &[usize; 2]| {
+        let is_same_user = driver.steps[*a].session == driver.steps[*b].session;
+        a.cmp(b) == pair.steps[A].cmp(&pair.steps[B]) && (pair.kind.has_two_users() || is_same_user)
+    };
+    let seconds = candidates(B);
+    let mut all = candidates(A).into_iter().flat_map(|a| seconds.iter().map(move |b| [a, *b]));
+    let steps = all.find(is_possible)?;
+
     // The step that creates an object or sets its limit has probably moved just as far.
     let moved = |step: &mut usize| {
         *step = (*step + steps[A]).checked_sub(pair.steps[A]).filter(|it| *it < steps[A])?;
@@ -153,5 +160,5 @@ fn locate(driver: &Driver<'_, '_>, Suspect { pair, requests, .. }: &Suspect) -> 
     if let Start::Lowered(Limit { place: LimitPlace::Field { step, .. }, .. }) = &mut pair.start {
         moved(step)?;
     }
-    is_possible.then_some(pair)
+    Some(pair)
 }

@@ -3,7 +3,6 @@
 //! A job may skip Sundays on purpose, and that is when clocks change. So an anomaly only counts if
 //! the same days of the following week don't have it.
 
-use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::messages::mail::SEND;
 use splitbrain_stack_model::recipe::pair::{ClockChange, Pair, PairKind, Start};
 use splitbrain_stack_model::time::SECOND;
@@ -195,8 +194,8 @@ fn let_days_pass(driver: &mut Driver<'_, '_>, pair: &Pair, at: i64) -> Result<Op
     let shift_ms = (at - world.unix_time(change)) * 1_000;
     system.hosts.keys().for_each(|host| world.backend.signal(host, Signal::ShiftClock(shift_ms)));
     driver.restart_services()?;
-    for (client, _) in system.programs.iter_enumerated().filter(|(_, it)| it.role == Role::Client) {
-        let mut user = driver.new_user(client, A);
+    for session in driver.sessions() {
+        let mut user = driver.new_user(session, A);
         driver.send_steps(&mut user, |_, step| step.request.method != "DELETE")?;
     }
 

@@ -9,6 +9,7 @@ use splitbrain_stack_model::ids::{CheckId, ConnectionId, HostId, ProgramId};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, expand, placeholders};
 use splitbrain_stack_model::protocol::Outcome;
 use splitbrain_stack_model::recipe::pair::{Limit, LimitPlace, Pair, Start};
+use splitbrain_stack_model::text::bare;
 use splitbrain_stack_model::time::MS;
 
 use super::activity::{Activity, BRIEF, service_calls};
@@ -20,17 +21,18 @@ use crate::check::Failure;
 use crate::races::facts::{Fact, FactKind, Ids, Row};
 use crate::races::limits::lowered;
 use crate::races::plan;
-use crate::races::step::Step;
+use crate::races::step::{Session, Step};
 use crate::races::trial::Sent;
 use crate::races::trial::{A, Reply, Trial, Trials};
-use crate::races::vary::SERIAL;
-use crate::record::{Call, bare};
+use crate::record::Call;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
 /// IDs have six digits that are unlikely to appear elsewhere. Each user gets a block of them.
 const FIRST_ID: u64 = 371_203;
 const IDS_PER_USER: u64 = 20;
+/// The label of the digits that all of a user's generated IDs share.
+const SERIAL: &str = "serial";
 /// A webhook may never be accepted, or cause further ones without end.
 const DELIVERIES_MAX: usize = 8;
 /// Trials treat a GraphQL error as a rejection with this status.
@@ -39,6 +41,8 @@ const GRAPHQL_ERROR: u16 = 422;
 pub(super) struct Driver<'r, 'a> {
     pub(super) run: &'r mut Run<'a>,
     pub(super) steps: Vec<Step>,
+    /// The placeholders of the lists that were recorded from client programs.
+    pub(super) recorded_values: BTreeMap<ProgramId, BTreeMap<String, Value>>,
     pub(super) database: Database,
     pub(super) activity: Activity,
     /// The IDs of the current trial.
@@ -86,6 +90,7 @@ pub(super) struct Arrival {
 
 #[derive(Clone)]
 pub(super) struct User {
+    session: Session,
     host: HostId,
     /// The side decides which instance of a service gets the requests.
     pub(super) side: usize,
@@ -128,6 +133,7 @@ impl<'r, 'a> Driver<'r, 'a> {
     pub(super) fn new(run: &'r mut Run<'a>) -> Self {
         Self {
             steps: Vec::new(),
+            recorded_values: BTreeMap::new(),
             database: Database::default(),
             activity: Activity::default(),
             ids: Ids::default(),
@@ -210,14 +216,23 @@ impl<'r, 'a> Driver<'r, 'a> {
         trial.entries.end = self.run.world.record.entries.len();
     }
 
-    pub(super) fn new_user(&mut self, client: ProgramId, side: usize) -> User {
-        let program = &self.run.system.programs[client];
+    pub(super) fn sessions(&self) -> BTreeSet<Session> {
+        self.steps.iter().map(|step| step.session).collect()
+    }
+
+    pub(super) fn new_user(&mut self, session: Session, side: usize) -> User {
+        let program = &self.run.system.programs[session.client];
         let host = program.hosts[side % program.hosts.len()];
-        let values = program.list_values(&self.run.world.arguments(host));
+        let values = match self.recorded_values.get(&session.client) {
+            Some(values) => values.clone(),
+            None => program.list_values(&self.run.world.arguments(host)),
+        };
+
         self.users += 1;
         let first = FIRST_ID + self.users * IDS_PER_USER;
         let labels = if side == A { ["", " at login"] } else { [" of B", " of B at login"] };
         User {
+            session,
             host,
             side,
             ids: (first, labels[0]),
@@ -305,10 +320,11 @@ impl<'r, 'a> Driver<'r, 'a> {
         let lookup = |name: &str| ids.get(name).cloned().flatten().unwrap_or_default();
         let date = self.run.system.unix_time(self.run.world.now());
         request.keep_cookies(&response, &mut user.cookies, date, &lookup);
-        let client = &self.run.system.programs[self.steps[step].client].builtin;
         let has_values = reply.is_success()
-            || matches!(client, Some(Builtin::Client(list))
-                    if list.captures_from_error(request, reply.status));
+            || match &self.run.system.programs[self.steps[step].session.client].builtin {
+                Some(Builtin::Client(list)) => list.captures_from_error(request, reply.status),
+                _ => request.expected == [reply.status],
+            };
         for (name, value) in request.capture(&response, &lookup) {
             user.values.remove(name);
             user.values.extend(value.filter(|_| has_values).map(|it| (name.clone(), it)));
@@ -330,6 +346,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         step: usize,
         request: &Request,
     ) -> Result<Option<(Reply, Message)>, Halt> {
+        self.pause(request.pause)?;
         let Some(id) = self.start(user, step, request) else { return Ok(None) };
         let result = self.finish(user, step, id)?;
         self.settle(&[step])?;
@@ -337,7 +354,12 @@ impl<'r, 'a> Driver<'r, 'a> {
         Ok(Some(result))
     }
 
-    /// Sends those of a client's steps that `is_wanted` selects.
+    /// Waits as long as the visitor did before a request.
+    pub(super) fn pause(&mut self, time: u64) -> Result<(), Halt> {
+        if time == 0 { Ok(()) } else { self.run.advance(time) }
+    }
+
+    /// Sends those of a session's steps that `is_wanted` selects.
     pub(super) fn send_steps(
         &mut self,
         user: &mut User,
@@ -345,10 +367,7 @@ impl<'r, 'a> Driver<'r, 'a> {
     ) -> Result<(), Halt> {
         for position in 0..self.steps.len() {
             let step = &self.steps[position];
-            if step.client == self.run.system.hosts[user.host].program
-                && !step.is_optional
-                && is_wanted(position, step)
-            {
+            if step.session == user.session && !step.is_optional && is_wanted(position, step) {
                 let lowered = self.lowered.as_ref().filter(|(step, _)| *step == position);
                 let request = lowered.map_or(&step.request, |(_, request)| request).clone();
                 self.send(user, position, &request)?;
@@ -436,10 +455,7 @@ impl<'r, 'a> Driver<'r, 'a> {
         let (name, offset) = placeholder.split_once('.').unwrap_or((placeholder, "0"));
         let (first, label) = if request.is_once { user.login_ids } else { user.ids };
         let number = first + offset.parse::<u64>().ok()?;
-        let value = match name {
-            SERIAL => number.to_string().into(),
-            _ => generated_id(self.run.system, user.host, number, name)?,
-        };
+        let value = generated_id(self.run.system, user.host, number, name)?;
         self.ids.add(bare(&value), &format!("{placeholder}{label}"));
         // The digits survive if the service changes an ID's case or turns it into a slug.
         self.ids.add(number.to_string(), &format!("{}{label}", placeholder.replace(name, SERIAL)));

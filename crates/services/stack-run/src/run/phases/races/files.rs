@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use splitbrain_machine::shared_files::{FileChange, FileContents};
 use splitbrain_machine::storage::Contents;
 use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::text::sounds_like_bookkeeping;
 
-use crate::races::bookkeeping::sounds_like_bookkeeping;
 use crate::races::facts::{Fact, FactKind, Ids, MASKED, Row};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;

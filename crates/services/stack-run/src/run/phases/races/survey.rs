@@ -3,39 +3,28 @@
 mod blind_spots;
 mod describe;
 mod offers;
+mod programs;
 
-use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
 pub(super) use blind_spots::note_unshared_files;
 use blind_spots::{note_gaps, widen_comparison};
 use describe::{describe, describe_resources};
 use offers::Offer;
-use splitbrain_core::DiskLoss;
-use splitbrain_stack_model::collect::map_of;
 use splitbrain_stack_model::config::{Builtin, Request, Role};
-use splitbrain_stack_model::ids::{HostId, Side};
-use splitbrain_stack_model::messages::http::Reader;
+use splitbrain_stack_model::ids::ProgramId;
 use splitbrain_stack_model::recipe::pair::Suspect;
-use splitbrain_stack_model::time::SECOND;
 
 use super::activity::{BRIEF, service_calls};
 use super::driver::{Driver, User};
 use crate::races::bookkeeping;
-use crate::races::recording::{Recorded, request_list};
-use crate::races::step::Step;
+use crate::races::step::{Session, Step};
 use crate::races::trial::A;
-use crate::run::coordinator::Run;
 use crate::run::monitor::{SlowRequest, TrialNews};
 use crate::run::phases::final_checks;
 use crate::run::phases::startup::bring_up_all;
 use crate::run::result::Halt;
 
-/// A client program that loops is recorded for at least this many requests, and until none of the
-/// last ones is of a new kind. A repeated one is recorded to its end.
-const RECORDED_MIN: u32 = 40;
-const WITHOUT_NEWS_MIN: usize = 30;
-const SUITE_TIME_MAX: u64 = 120 * SECOND;
 /// A webhook may cause further ones without end.
 const WEBHOOKS_MAX: usize = 8;
 /// A request that takes less real time is not worth a warning, even if the others are faster.
@@ -57,26 +46,32 @@ pub(super) fn start(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
     driver.activity.learn(driver.run)?;
     driver.database.snapshot(driver.run, false)?;
     driver.database.find_ticking_columns(&initial);
-    let clients =
-        Vec::from_iter(system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client));
-    for &(client, program) in &clients {
-        let requests = match &program.builtin {
-            Some(Builtin::Client(list)) => list.requests.clone(),
-            _ => record_program(driver.run, program.hosts[0])?,
-        };
-        driver.steps.extend(requests.into_iter().map(|request| Step {
-            client,
-            request,
-            ..Step::default()
-        }));
+
+    let clients = system.programs.iter_enumerated().filter(|it| it.1.role == Role::Client);
+    for (client, program) in clients {
+        match &program.builtin {
+            Some(Builtin::Client(list)) => add_steps(driver, client, list.sessions()),
+            _ => {
+                let sessions = programs::record_sessions(driver, client)?;
+                add_steps(driver, client, sessions.iter().map(Vec::as_slice));
+            }
+        }
     }
     driver.run.webhooks.kept = Some(Vec::new());
-    if clients.iter().any(|it| it.1.builtin.is_none()) {
-        driver.activity.settle(driver.run, system.settle.max(driver.activity.longest_period()))?;
-        driver.database.snapshot(driver.run, true)?;
-        driver.restore()?;
-    }
     Ok(())
+}
+
+fn add_steps<'a>(
+    driver: &mut Driver<'_, '_>,
+    client: ProgramId,
+    sessions: impl Iterator<Item = &'a [Request]>,
+) {
+    for (number, requests) in sessions.enumerate() {
+        let session = Session { client, number };
+        let steps =
+            requests.iter().cloned().map(|request| Step { session, request, ..Step::default() });
+        driver.steps.extend(steps);
+    }
 }
 
 pub(super) fn send_all(driver: &mut Driver<'_, '_>) -> Result<(), Halt> {
@@ -101,82 +96,30 @@ pub(super) fn send_needed(driver: &mut Driver<'_, '_>, suspect: &Suspect) -> Res
     }
     let requests = driver.steps.drain(..).filter(|step| step.webhook.is_none());
     let steps =
-        requests.map(|Step { client, request, .. }| Step { client, request, ..Step::default() });
+        requests.map(|Step { session, request, .. }| Step { session, request, ..Step::default() });
     driver.steps = steps.collect();
     Ok(false)
 }
 
-/// Runs one instance of a client program for a while, and turns its requests into a list.
-fn record_program(run: &mut Run<'_>, host: HostId) -> Result<Vec<Request>, Halt> {
-    run.world.transcript = Some(Vec::new());
-    run.clients.observe_only(host);
-    run.world.start(host);
-    let is_suite = run.system.program(host).repeats;
-    let time = if is_suite { SUITE_TIME_MAX } else { 5 * SECOND + run.system.time };
-    run.until(time, |run| {
-        !run.world.hosts[host].is_running || !is_suite && has_seen_enough(run, host)
-    })?;
-    if run.world.hosts[host].is_running {
-        run.world.kill(host, DiskLoss::KeepAll);
-    }
-    run.world.hosts[host].is_running = true;
-    let mut streams = BTreeMap::<_, Vec<u8>>::new();
-    for (endpoint, bytes) in run.world.transcript.take().unwrap_or_default() {
-        streams.entry(endpoint).or_default().extend(bytes);
-    }
-    let mut messages = map_of(streams.into_iter().map(|(endpoint, bytes)| {
-        let mut reader = if endpoint.1 == Side::Caller {
-            Reader::default()
-        } else {
-            Reader::for_response("GET")
-        };
-        reader.push(&bytes);
-        reader.close();
-        (endpoint, VecDeque::from_iter(std::iter::from_fn(|| reader.next().ok()?)))
-    }));
-    let calls = run
-        .world
-        .calls_of(host)
-        .filter(|it| it.is_http1() && run.system.program(it.to).is_service());
-    let recorded = calls.filter_map(|call| {
-        let [request, response] =
-            Side::BOTH.map(|side| messages.get_mut(&(call.connection, side))?.pop_front());
-        let (name, machine) =
-            (call.kind.name(run.system), run.system.program(call.to).name.clone());
-        Some(Recorded { name, machine, request: request?, response: response? })
-    });
-    Ok(request_list(&Vec::from_iter(recorded)))
-}
-
-fn has_seen_enough(run: &Run<'_>, host: HostId) -> bool {
-    if run.clients.requests_of(host) <= RECORDED_MIN {
-        return false;
-    }
-    let kinds = Vec::from_iter(run.world.calls_of(host).map(|call| &call.kind));
-    let (earlier, latest) = kinds.split_at(kinds.len().saturating_sub(WITHOUT_NEWS_MIN));
-    latest.iter().all(|kind| earlier.contains(kind))
-}
-
-/// Sends the first `count` steps, with a new user for each client. Returns the real time of each.
+/// Sends the first `count` steps, with a new user for each session. Returns the real time of each.
 /// In the first pass, each webhook becomes a step after the one that caused it.
 fn send_lists(
     driver: &mut Driver<'_, '_>,
     pass: usize,
     count: usize,
 ) -> Result<Vec<(usize, Duration)>, Halt> {
-    let programs = driver.run.system.programs.iter_enumerated();
     let mut times = Vec::new();
-    for (client, _) in programs.filter(|(_, program)| program.role == Role::Client) {
-        let (mut user, mut position) = (driver.new_user(client, A), 0);
+    for session in driver.sessions() {
+        let (mut user, mut position) = (driver.new_user(session, A), 0);
         let offers = &mut Vec::new();
         while position < driver.steps.len().min(count) {
             let known = user.webhooks.len();
-            if driver.steps[position].client == client {
+            if driver.steps[position].session == session {
                 times.push((position, send_step(driver, &mut user, offers, position, pass)?));
             }
             position += 1;
             let new = (known..user.webhooks.len().min(WEBHOOKS_MAX)).filter(|_| pass == 0);
-            let steps = new.map(|it| Step { client, webhook: Some(it), ..Step::default() });
+            let steps = new.map(|it| Step { session, webhook: Some(it), ..Step::default() });
             driver.steps.splice(position..position, steps);
         }
     }
@@ -194,8 +137,9 @@ fn send_step(
     position: usize,
     pass: usize,
 ) -> Result<Duration, Halt> {
-    let before = driver.database.snapshot(driver.run, false)?;
     let request = driver.steps[position].request.clone();
+    driver.pause(request.pause)?;
+    let before = driver.database.snapshot(driver.run, false)?;
     let Some(connection) = driver.start(user, position, &request) else {
         return Ok(Duration::ZERO);
     };

@@ -126,6 +126,7 @@ impl<'d, 'r, 'a> TrialRun<'d, 'r, 'a> {
         if !self.is_ready {
             return Ok(self);
         }
+        self.driver.pause(self.requests[A].pause.max(self.requests[B].pause))?;
         self.before = self.driver.database.snapshot(self.driver.run, false)?;
         self.first_call = self.driver.run.world.record.calls.len();
         self.trial = Trial { is_rewound: self.trial.is_rewound, ..self.driver.begin_trial() };

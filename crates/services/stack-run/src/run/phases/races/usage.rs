@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use splitbrain_core::DiskLoss;
-use splitbrain_stack_model::config::Role;
 use splitbrain_stack_model::recipe::pair::{Pair, PairKind, Start};
 
 use super::driver::Driver;
@@ -20,15 +19,14 @@ pub(super) fn use_system(driver: &mut Driver<'_, '_>) -> Result<Outline, Halt> {
     survey::start(driver)?;
     survey::send_all(driver)?;
 
-    let programs = driver.run.system.programs.iter_enumerated();
-    for (client, _) in programs.filter(|(_, program)| program.role == Role::Client) {
-        let mut user = driver.new_user(client, A);
-        let steps = (0..driver.steps.len()).filter(|step| driver.steps[*step].client == client);
+    for session in driver.sessions() {
+        let mut user = driver.new_user(session, A);
+        let steps = (0..driver.steps.len()).filter(|step| driver.steps[*step].session == session);
         let steps = Vec::from_iter(steps);
 
         for &step in &steps {
             let (request, mut again) = (driver.steps[step].request.clone(), user.clone());
-            again.ids = driver.new_user(client, A).ids;
+            again.ids = driver.new_user(session, A).ids;
 
             driver.send(&mut user, step, &request)?;
             if driver.steps[step].writes && !is_login(&driver.steps, step) {
@@ -36,7 +34,7 @@ pub(super) fn use_system(driver: &mut Driver<'_, '_>) -> Result<Outline, Halt> {
             }
         }
 
-        user.ids = driver.new_user(client, A).ids;
+        user.ids = driver.new_user(session, A).ids;
         user.webhooks.clear();
         let logins = BTreeSet::from_iter(steps.iter().filter(|it| is_login(&driver.steps, **it)));
         driver.send_steps(&mut user, |step, _| !logins.contains(&step))?;
@@ -65,7 +63,7 @@ fn share_object(driver: &mut Driver<'_, '_>, step: usize) -> Result<(), Halt> {
 
     let mut owner = driver.arrive(step, A)?;
     let mut other = driver.another_user(&pair, &owner, B)?;
-    other.ids = driver.new_user(driver.steps[step].client, B).ids;
+    other.ids = driver.new_user(driver.steps[step].session, B).ids;
 
     let request = driver.steps[step].request.clone();
     driver.send(&mut owner, step, &request)?;

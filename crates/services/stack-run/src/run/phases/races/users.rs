@@ -10,7 +10,7 @@ use crate::run::result::Halt;
 impl Driver<'_, '_> {
     /// A new user who has sent the steps before this one.
     pub(super) fn arrive(&mut self, step: usize, side: usize) -> Result<User, Halt> {
-        let mut user = self.new_user(self.steps[step].client, side);
+        let mut user = self.new_user(self.steps[step].session, side);
         self.send_steps(&mut user, |position, _| position < step)?;
         Ok(user)
     }
@@ -25,7 +25,7 @@ impl Driver<'_, '_> {
         let step = pair.steps[B];
         match pair.kind {
             PairKind::SameObject => {
-                let mut user = self.new_user(self.steps[step].client, side);
+                let mut user = self.new_user(self.steps[step].session, side);
                 self.send_steps(&mut user, |position, it| position < step && it.request.is_once)?;
                 user.join(first, &self.steps);
                 Ok(user)
@@ -44,8 +44,8 @@ impl Driver<'_, '_> {
         step: usize,
         side: usize,
     ) -> Result<User, Halt> {
-        let client = self.steps[step].client;
-        let mut user = self.new_user(client, side);
+        let session = self.steps[step].session;
+        let mut user = self.new_user(session, side);
         let own_ids = user.ids;
         let shared_ids =
             if names_its_object(&self.steps, creator, step) { owner.ids } else { own_ids };
@@ -53,7 +53,7 @@ impl Driver<'_, '_> {
             let logs_in = position != creator && is_login(&self.steps, position);
             let earlier = &self.steps[position];
             let is_owners = position <= creator && earlier.writes && !logs_in;
-            if earlier.client == client && is_owners {
+            if earlier.session == session && is_owners {
                 user.copy_captures(owner, &earlier.request);
             } else {
                 user.ids = if logs_in { own_ids } else { shared_ids };

@@ -4,9 +4,9 @@
 
 use splitbrain_stack_model::ids::CallId;
 use splitbrain_stack_model::messages::http::Message;
+use splitbrain_stack_model::text::bare;
 
 use crate::races::facts::Fact;
-use crate::record::bare;
 use crate::run::phases::races::activity::service_calls;
 use crate::run::phases::races::driver::{Driver, User};
 use crate::run::result::Halt;
