@@ -10,7 +10,7 @@ use crate::tree::Tree;
 
 /// The rules between crates (docs/internals/architecture.md): each crate, and our crates that it
 /// may depend on.
-const ARROWS: [(&str, &[&str]); 50] = [
+const ARROWS: [(&str, &[&str]); 51] = [
     ("core", &[]),
     ("algorithms", &["core"]),
     ("checkers", &["core", "term"]),

@@ -79,17 +79,20 @@ fn an_update_only_changes_the_sessions_that_need_it() {
     let edited = edit(&here, "post = \"{app}/notes\"", additions);
 
     assert_eq!(record(&here, "", "notes notes", 0, &["are unchanged"]), edited);
-    assert_eq!(record(&here, "--check ", "notes", 0, &["have every write"]), edited);
+    assert_eq!(record(&here, "--check ", "notes", 0, &["have every kind of write"]), edited);
+    assert_eq!(record(&here, "--check ", "notes failing", 2, &["may be out of date"]), edited);
     assert_eq!(record(&here, "--check ", "notes bonus", 1, &["lacking POST /bonus"]), edited);
 
     let longer = record(&here, "", "notes bonus", 0, &["added POST /bonus"]);
     assert!(longer.starts_with(&edited) && longer.len() > edited.len(), "{longer}");
 
+    // Moving a value out is not an edit of the owner's.
+    check(&here, "init system.toml --secret title", 0, &[]);
     write(&here, "v2", "");
     let replaced = record(&here, "", "notes bonus", 0, &["replaced POST /notes"]);
     let (start, end) = replaced.split_once("\"kind\"").expect(&replaced);
-    assert!(start.contains("# Mine.") && start.contains("retries = 0"), "{replaced}");
-    assert!(end.ends_with(&longer[edited.len()..]), "{replaced}");
+    assert!(start.contains("# Mine.") && end.contains("retries = 0"), "{replaced}");
+    assert!(end.ends_with(&longer[edited.len()..]) && !start.contains("milk"), "{replaced}");
 
     // A session with other edits is never replaced.
     let broken = edit(&here, "\"kind\"", "\"mine\"");
@@ -106,6 +109,9 @@ fn a_write_that_no_session_repeats_keeps_the_test_from_passing() {
     // The admin's bonus only works once, but it doesn't lock the other sessions out.
     assert!(list.contains("not-repeated = [\"POST /password\", \"POST /verify\"]"), "{list}");
     check(&here, "sim system.toml --only-races", 1, &["POST /bonus is sent twice at once"]);
+
+    // A part of the suite doesn't close those gaps.
+    assert!(record(&here, "", "bonus", 0, &[]).contains("not-repeated = [\"POST /password\""));
 
     let ignored = "[races]\nignore = ['bonuses', 'users.challenge']\n[checks]";
     edit(&here, "[checks]", ignored);

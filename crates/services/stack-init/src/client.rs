@@ -1,6 +1,6 @@
 //! Builds the request list that becomes a test's client.
 //!
-//! `visit` records one, or imports it through `har` or `openapi`. `client_files` saves what it needs.
+//! `visit` records one, or imports it through `har` or `openapi`. `client_files` saves its files.
 
 pub(crate) mod client_files;
 pub(crate) mod har;

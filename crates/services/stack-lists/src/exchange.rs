@@ -7,6 +7,7 @@ use splitbrain_stack_model::messages::http::{
     MESSAGE_MAX, Message, action, graphql_error, graphql_operation,
 };
 use splitbrain_stack_model::text::secrets::{HIDDEN, secret_shapes};
+use splitbrain_stack_model::text::sounds_like_bookkeeping;
 use splitbrain_term::text::{listed, plural, shown};
 
 use crate::regex;
@@ -28,6 +29,8 @@ pub struct Exchange {
     pub tables: BTreeSet<String>,
     /// The tables and SQL functions that it may have written through.
     pub possible_writes: BTreeSet<String>,
+    /// Each of the written tables with the verbs that have changed it.
+    pub statements: BTreeSet<(String, String)>,
     pub read_tables: BTreeSet<String>,
     /// Whether it empties tables, as tests do to start afresh.
     pub is_reset: bool,
@@ -66,6 +69,14 @@ impl Exchange {
     pub fn is_write(&self) -> bool {
         !["GET", "HEAD", "OPTIONS"].contains(&&*self.request.method)
             && !self.graphql().is_some_and(|it| it.starts_with("query"))
+    }
+
+    /// The tables of data that it changes, and how, as in `notes` and `DELETE notes`.
+    pub fn effects(&self) -> BTreeSet<String> {
+        let tables = data_tables(&self.tables);
+        let statements = self.statements.iter().filter(|(table, _)| tables.contains(table));
+        let statements = statements.map(|(table, verb)| format!("{verb} {table}"));
+        statements.chain(tables.iter().map(|table| (*table).clone())).collect()
     }
 
     pub fn is_asset(&self) -> bool {
@@ -159,13 +170,6 @@ impl Visit {
         }
     }
 
-    /// Notes why no list could have a request, if that is so, without keeping it.
-    pub fn account_for(&mut self, exchange: &Exchange) {
-        if let Some(reason) = exchange.reason_to_drop() {
-            self.leave_out(exchange, reason);
-        }
-    }
-
     /// `is_same_app` says whether the host seems to be another part of the user's app.
     pub fn add_other_host(&mut self, exchange: &Exchange, is_same_app: bool) {
         *self.dropped.entry("other hosts").or_default() += 1;
@@ -222,7 +226,7 @@ impl Visit {
         }
     }
 
-    fn add_live_connection(&mut self, exchange: &Exchange) {
+    pub fn add_live_connection(&mut self, exchange: &Exchange) {
         let Some(kind) = exchange.live_connection() else { return };
         if exchange.response.status >= 400 {
             *self.dropped.entry("failed").or_default() += 1;
@@ -235,4 +239,8 @@ impl Visit {
             self.lost_writes.insert("went through a socket, which a list cannot repeat".into());
         }
     }
+}
+
+pub fn data_tables(tables: &BTreeSet<String>) -> BTreeSet<&String> {
+    tables.iter().filter(|it| !sounds_like_bookkeeping(it)).collect()
 }

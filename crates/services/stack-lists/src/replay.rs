@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::messages::http::{Message, action, split_origin};
-use splitbrain_stack_model::text::sounds_like_bookkeeping;
 use splitbrain_term::text::{listed, shown};
 
-use crate::exchange::Exchange;
+use crate::exchange::{Exchange, data_tables};
 use crate::regex;
 use crate::values::may_be_id;
 
@@ -161,10 +160,6 @@ fn compare_tables(
         false => format!("writes to {}", listed(&Vec::from_iter(tables))),
     };
     (!is_same).then(|| (describe(&old), describe(&new)))
-}
-
-pub fn data_tables(tables: &BTreeSet<String>) -> BTreeSet<&String> {
-    tables.iter().filter(|it| !sounds_like_bookkeeping(it)).collect()
 }
 
 /// The path and the routing parameters of the page that a response leads to.

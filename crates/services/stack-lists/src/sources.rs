@@ -19,7 +19,7 @@ use splitbrain_stack_model::messages::http::{
 use splitbrain_stack_model::text::{bare, words};
 
 use super::values::{
-    has_digit, is_distinctive, is_id_list, is_id_name, is_random, is_token_name, letters,
+    has_digit, is_distinctive, is_id_list, is_id_name, is_random, is_token, is_token_name, letters,
     may_be_id, noun,
 };
 use crate::exchange::Exchange;
@@ -229,6 +229,7 @@ impl<'a> Sources<'a> {
                 || is_version(wanted.name) && is_version(&it.name)
         })?;
         let may_change = is_distinctive(wanted.value)
+            || is_token(wanted.name, wanted.value)
             || has_digit(wanted.value)
                 && wanted.value != "0"
                 && !wanted.name.ends_with("NUM_FORMS")
@@ -253,7 +254,8 @@ impl<'a> Sources<'a> {
         let Wanted { value, request, .. } = *wanted;
         let noun = Some(noun(wanted.name)).filter(|it| !it.is_empty() && it != "parent");
         let noun = noun.unwrap_or_else(|| subject(&self.exchanges[request]));
-        let is_unmistakable = is_distinctive(value) || is_slug(value, wanted.labels);
+        let is_unmistakable =
+            is_distinctive(value) || is_token(wanted.name, value) || is_slug(value, wanted.labels);
         let matches = self.earlier(wanted).filter(|it| {
             is_unmistakable
                 || it.nouns.contains(&noun) && (may_be_id(value) || matches!(it.place, Place::Json))

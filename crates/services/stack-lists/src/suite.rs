@@ -17,5 +17,5 @@ mod tests;
 
 pub use coverage::{Coverage, Route};
 pub use links::Suite;
-pub use selection::{Progress, Selection, Session};
+pub use selection::{Failure, Progress, Selection, Session};
 pub use sessions::Kinds;

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
 
 pub use body::respell;
-pub(crate) use message::{is_about_transport, sent_cookies};
+pub(crate) use message::{is_about_transport, is_signup, sent_cookies};
 use secrets::AllSecrets;
 use serde_json::json;
 use splitbrain_stack_model::config::System;

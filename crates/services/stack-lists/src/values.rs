@@ -110,6 +110,11 @@ pub(super) fn is_token_name(name: &str) -> bool {
     Credential::named(name) == Some(Credential::Token)
 }
 
+/// Whether its name shows that it is a token, even if it happens to have no digit.
+pub(super) fn is_token(name: &str, value: &str) -> bool {
+    value.len() >= 8 && !value.contains(' ') && is_token_name(name)
+}
+
 /// `api_key` for `apiKeys` or `api_keys[0]`, if the name is the plural of a credential's.
 pub(super) fn singular_credential(name: &str) -> Option<String> {
     let name = words(name).join("_");

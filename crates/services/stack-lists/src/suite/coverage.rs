@@ -1,4 +1,4 @@
-//! Which routes some requests reach, and which tables they change there.
+//! Which routes some requests reach, and their [effects](crate::exchange::Exchange::effects) there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +13,13 @@ pub struct Route {
 pub struct Coverage(BTreeMap<Route, BTreeSet<String>>);
 
 impl Coverage {
-    pub fn add(&mut self, route: &Route, tables: impl IntoIterator<Item = String>) {
-        self.0.entry(route.clone()).or_default().extend(tables);
+    pub fn add(&mut self, route: &Route, effects: impl IntoIterator<Item = String>) {
+        self.0.entry(route.clone()).or_default().extend(effects);
     }
 
     pub fn extend(&mut self, other: &Self) {
-        for (route, tables) in &other.0 {
-            self.add(route, tables.iter().cloned());
+        for (route, effects) in &other.0 {
+            self.add(route, effects.iter().cloned());
         }
     }
 
@@ -28,15 +28,15 @@ impl Coverage {
     }
 
     /// Returns `None` if the route is not reached.
-    pub fn tables(&self, route: &Route) -> Option<&BTreeSet<String>> {
+    pub fn effects(&self, route: &Route) -> Option<&BTreeSet<String>> {
         self.0.get(route)
     }
 
     pub fn changes_any(&self, names: &BTreeSet<String>) -> bool {
-        self.0.values().any(|tables| !tables.is_disjoint(names))
+        self.0.values().any(|effects| !effects.is_disjoint(names))
     }
 
-    pub(super) fn covers(&self, route: &Route, tables: &BTreeSet<String>) -> bool {
-        self.tables(route).is_some_and(|covered| covered.is_superset(tables))
+    pub fn covers(&self, route: &Route, effects: &BTreeSet<String>) -> bool {
+        self.effects(route).is_some_and(|covered| covered.is_superset(effects))
     }
 }

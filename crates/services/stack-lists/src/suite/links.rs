@@ -14,9 +14,9 @@ use super::cookies::Cookies;
 use super::coverage::{Coverage, Route};
 use super::sent::{Place, Sent, sent_values};
 use crate::credentials::{Credentials, SecretFields, last_key};
-use crate::exchange::Exchange;
-use crate::replay::data_tables;
+use crate::exchange::{Exchange, data_tables};
 use crate::sources::{self, Interrupted, list_values};
+use crate::translate::is_signup;
 use crate::values;
 
 /// How far back a read looks for the write that has created what it shows.
@@ -48,8 +48,11 @@ pub(super) struct Linked {
     pub(super) is_reset: bool,
     /// Whether its client has to send it again, to another URL.
     is_moved: bool,
+    /// Whether it has succeeded, but has a size or a method that no list supports.
+    pub(super) is_beyond_lists: bool,
     pub(super) returns_json: bool,
     pub(super) tables: BTreeSet<String>,
+    pub(super) effects: BTreeSet<String>,
     pub(super) read_tables: BTreeSet<String>,
     /// The earlier requests that it cannot do without.
     pub(super) needs: BTreeSet<usize>,
@@ -75,6 +78,8 @@ struct Linker {
     unexplained: BTreeSet<String>,
     /// How many requests send each value.
     senders: BTreeMap<String, usize>,
+    /// The values that are sent as tokens.
+    tokens: BTreeSet<String>,
     /// The request that has provided each unmistakable value or name, and each ID of a noun.
     by_value: BTreeMap<String, usize>,
     by_noun: BTreeMap<(String, String), usize>,
@@ -107,6 +112,7 @@ impl<'a> Suite<'a> {
             credentials.extend(found.values().cloned());
             for Sent { name, value, place, .. } in &values {
                 *linker.senders.entry(value.clone()).or_default() += 1;
+                linker.tokens.extend(values::is_token(name, value).then(|| value.clone()));
                 if *place == Place::Field {
                     fields.entry(last_key(name)).or_default().insert(value.clone());
                 }
@@ -134,7 +140,7 @@ impl<'a> Suite<'a> {
     pub fn coverage(&self) -> Coverage {
         let mut coverage = Coverage::default();
         for request in self.requests.iter().filter(|request| request.is_usable) {
-            coverage.add(&request.route, request.tables.iter().cloned());
+            coverage.add(&request.route, request.effects.iter().cloned());
         }
         coverage
     }
@@ -147,8 +153,11 @@ impl<'a> Suite<'a> {
     /// The routes of the writes that have never succeeded.
     pub fn rejected(&self) -> BTreeSet<&Route> {
         let coverage = self.coverage();
-        let writes = self.requests.iter().filter(|it| it.is_write && !it.is_reset && !it.is_moved);
-        writes.map(|it| &it.route).filter(|route| coverage.tables(route).is_none()).collect()
+        let writes = self
+            .requests
+            .iter()
+            .filter(|it| it.is_write && !it.is_reset && !it.is_moved && !it.is_beyond_lists);
+        writes.map(|it| &it.route).filter(|route| coverage.effects(route).is_none()).collect()
     }
 }
 
@@ -156,15 +165,20 @@ impl Linker {
     fn add(&mut self, exchange: &Exchange, response: &Captures<'_>, sent: &[Sent], is_login: bool) {
         let position = self.requests.len();
         let is_reset = exchange.is_reset && exchange.response.status < 400;
-        let is_moved = [301, 307, 308].contains(&exchange.response.status);
+        let is_moved = is_moved(exchange);
+        let is_droppable = exchange.reason_to_drop().is_some();
+        let has_succeeded = (200..400).contains(&exchange.response.status);
         self.requests.push(Linked {
             path: exchange.request.path().into(),
             is_write: exchange.is_write(),
-            is_usable: exchange.reason_to_drop().is_none() && !is_reset && !is_moved,
+            is_usable: !is_droppable && !is_reset && !is_moved,
             is_reset,
             is_moved,
+            is_beyond_lists: has_succeeded
+                && exchange.reason_to_drop().is_some_and(|it| it != "failed"),
             returns_json: response.json().is_some() && exchange.response.status < 400,
             tables: data_tables(&exchange.tables).into_iter().cloned().collect(),
+            effects: exchange.effects(),
             read_tables: exchange.read_tables.clone(),
             ..Linked::default()
         });
@@ -179,7 +193,7 @@ impl Linker {
         self.requests[position].route = self.route(exchange, sent, &provided);
 
         self.link_user(exchange, sent, &sources, is_login);
-        self.link_values(sent, &sources);
+        self.link_values(sent, &sources, is_login && !is_signup(&exchange.request));
         self.link_news(response);
         self.note_provided(sent, provided);
     }
@@ -200,7 +214,9 @@ impl Linker {
 
         list_values(exchange, response, wanted, &mut |value, place, name, nouns| {
             // The `orders` in a link or a redirect is not the ID of anything.
-            let may_be_id = matches!(place, sources::Place::Json) || values::may_be_id(&value);
+            let may_be_id = matches!(place, sources::Place::Json)
+                || values::may_be_id(&value)
+                || self.tokens.contains(&value);
             if may_be_id && wanted.contains(&value) {
                 let is_listed = name.split('.').any(|key| key.parse::<usize>().is_ok());
                 provided.push(Provided { value, nouns, is_listed });
@@ -268,7 +284,7 @@ impl Linker {
         self.requests[position].needs.extend(cookies);
     }
 
-    fn link_values(&mut self, sent: &[Sent], sources: &[Option<usize>]) {
+    fn link_values(&mut self, sent: &[Sent], sources: &[Option<usize>], is_login: bool) {
         let position = self.requests.len() - 1;
         let (request, earlier) = self.requests.split_last_mut().expect("it has been added");
         let can_create = request.is_write && request.is_usable;
@@ -290,6 +306,11 @@ impl Linker {
                     request.objects.extend(earlier[source].news.iter().chain([&source]));
                 }
             } else if can_create && value.may_name_object() {
+                // The `admin` of a login is not what `/admin/users` refers to.
+                if is_login && value.value.chars().all(char::is_alphabetic) {
+                    continue;
+                }
+
                 request.names.push(value.value.clone());
                 self.by_value.insert(value.value.clone(), position);
                 self.unexplained.remove(&value.value);
@@ -346,7 +367,7 @@ impl Linker {
                 }
             };
 
-            if values::is_distinctive(&value) {
+            if values::is_distinctive(&value) || self.tokens.contains(&value) {
                 if !is_echo {
                     note(self.by_value.entry(value.clone()).or_insert(position));
                     self.unexplained.remove(&value);
@@ -374,6 +395,15 @@ impl Linker {
         }
         self.requests
     }
+}
+
+/// Whether a response only corrects the URL, for example by adding a prefix or a slash.
+fn is_moved(exchange: &Exchange) -> bool {
+    let Exchange { request, response, tables, .. } = exchange;
+    let location = response.location().and_then(|url| url.split('?').next()).unwrap_or("");
+    let is_same_path =
+        location.trim_end_matches('/').ends_with(request.path().trim_end_matches('/'));
+    [301, 307, 308].contains(&response.status) && is_same_path && tables.is_empty()
 }
 
 struct Provided {

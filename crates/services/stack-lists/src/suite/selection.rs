@@ -14,7 +14,7 @@ use super::links::Suite;
 use super::sessions::{Candidate, Kind, Kinds};
 use crate::credentials::last_key;
 use crate::exchange::Exchange;
-use crate::replay::{Difference, Replay, Standard, data_tables};
+use crate::replay::{Difference, Replay, Standard};
 use crate::translate::{Guesses, Hints, Translation, Translations};
 use crate::tune::{Replayer, Tuned, tune};
 
@@ -30,13 +30,22 @@ pub struct Selection<'a> {
     hints: Hints,
     kinds: VecDeque<Kind>,
     covered: Coverage,
-    /// The best session so far for the first of the kinds.
+    /// The best session so far for the first of the kinds, and why a candidate has first failed.
     fallback: Option<Session>,
+    first_failure: Option<Failure>,
     /// The status with which each of these requests says that its work has already been done.
     conflicts: BTreeMap<u64, u16>,
     pub sessions: Vec<Session>,
-    /// Why the first candidate for a route has failed, with the route of the failed request.
-    pub failures: BTreeMap<Route, (Route, Difference)>,
+    /// For each route, the first kind of write at which no candidate has worked.
+    pub failures: BTreeMap<Route, Failure>,
+}
+
+pub struct Failure {
+    /// What the write has done in the recording.
+    pub effects: BTreeSet<String>,
+    /// What has gone wrong, such as the route of an earlier request.
+    pub subject: String,
+    pub difference: Difference,
 }
 
 pub struct Session {
@@ -71,7 +80,7 @@ impl<'a> Selection<'a> {
         let declared = hints.secret_fields.iter().filter_map(|it| suite.fields.get(&last_key(it)));
         let credentials = declared.flatten().chain(&suite.credentials).collect();
 
-        let (fallback, conflicts, sessions, failures) = Default::default();
+        let (fallback, first_failure, conflicts, sessions, failures) = Default::default();
         Self {
             suite,
             system,
@@ -82,6 +91,7 @@ impl<'a> Selection<'a> {
             fallback,
             conflicts,
             sessions,
+            first_failure,
             failures,
         }
     }
@@ -92,7 +102,7 @@ impl<'a> Selection<'a> {
     }
 
     pub fn is_done(&self) -> bool {
-        self.kinds.iter().all(|kind| self.covered.covers(&kind.route, &kind.tables))
+        self.kinds.iter().all(|kind| self.covered.covers(&kind.route, &kind.effects))
     }
 
     /// Tries one candidate. After an error from `replay`, the next call goes on with another.
@@ -123,15 +133,17 @@ impl<'a> Selection<'a> {
     fn next_candidate(&mut self) -> Option<Candidate> {
         loop {
             let kind = self.kinds.front_mut()?;
-            let is_wanted = !self.covered.covers(&kind.route, &kind.tables)
+            let is_wanted = !self.covered.covers(&kind.route, &kind.effects)
                 && self.sessions.len() < SESSIONS_MAX;
             if let Some(candidate) = kind.candidates.pop_front().filter(|_| is_wanted) {
                 return Some(candidate);
             }
 
-            self.kinds.pop_front();
-            if let Some(session) = self.fallback.take() {
-                self.keep(session);
+            let route = self.kinds.pop_front()?.route;
+            match (self.fallback.take(), self.first_failure.take()) {
+                (Some(session), _) => self.keep(session),
+                (None, Some(failure)) => _ = self.failures.entry(route).or_insert(failure),
+                (None, None) => {}
             }
         }
     }
@@ -174,8 +186,13 @@ impl<'a> Selection<'a> {
                 return Progress::NeedsFreshData;
             }
             if !is_spent {
-                let failure = (route_at(difference.request).clone(), difference.clone());
-                self.failures.entry(kind.route.clone()).or_insert(failure);
+                let (effects, subject) =
+                    (kind.effects.clone(), route_at(difference.request).name.clone());
+                self.first_failure.get_or_insert(Failure {
+                    effects,
+                    subject,
+                    difference: difference.clone(),
+                });
                 return progress;
             }
         }
@@ -183,8 +200,7 @@ impl<'a> Selection<'a> {
         let mut coverage = Coverage::default();
         for (position, exchange) in replay.first_pass.iter().enumerate() {
             if exchange.response.status < 400 {
-                coverage
-                    .add(route_at(position), data_tables(&exchange.tables).into_iter().cloned());
+                coverage.add(route_at(position), exchange.effects());
             }
         }
         translation.draft.adapt_to(&replay);
@@ -192,8 +208,8 @@ impl<'a> Selection<'a> {
         let route = kind.route.clone();
         let session = Session { route, translation, coverage, is_repeatable: !is_spent };
         let rank =
-            |it: &Session| (it.tables().intersection(&kind.tables).count(), it.is_repeatable);
-        if rank(&session) == (kind.tables.len(), true) {
+            |it: &Session| (it.effects().intersection(&kind.effects).count(), it.is_repeatable);
+        if rank(&session) == (kind.effects.len(), true) {
             kind.candidates.clear();
         } else if is_spent {
             // More lead-up cannot make the same request work twice.
@@ -207,7 +223,7 @@ impl<'a> Selection<'a> {
     }
 
     fn keep(&mut self, session: Session) {
-        if self.covered.covers(&session.route, &session.tables()) {
+        if self.covered.covers(&session.route, &session.effects()) {
             return;
         }
 
@@ -220,9 +236,9 @@ impl<'a> Selection<'a> {
 }
 
 impl Session {
-    /// The tables that it changes at its own route.
-    fn tables(&self) -> BTreeSet<String> {
-        set_of(self.coverage.tables(&self.route).into_iter().flatten().cloned())
+    /// What it does at its own route.
+    pub fn effects(&self) -> BTreeSet<String> {
+        set_of(self.coverage.effects(&self.route).into_iter().flatten().cloned())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Offers the shortest sessions that may reach each kind of write.
 //!
-//! A kind is a route together with the tables that it changes, because a checkout with a coupon is
+//! A kind is a route together with its effects on the tables, because a checkout with a coupon is
 //! not the same as one without. A session has a write of that kind, the requests that it needs,
 //! the earlier writes to the same objects, and a read that shows its result.
 
@@ -33,7 +33,7 @@ pub enum Kinds {
 
 pub(super) struct Kind {
     pub(super) route: Route,
-    pub(super) tables: BTreeSet<String>,
+    pub(super) effects: BTreeSet<String>,
     pub(super) candidates: VecDeque<Candidate>,
 }
 
@@ -47,6 +47,14 @@ pub(super) struct Candidate {
     pub(super) extras: BTreeSet<usize>,
 }
 
+/// Which of its user's earlier writes a lead-up has, besides those that it needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum UserWrites {
+    /// Those to the tables that its target uses, so that the trials can overlap them with it.
+    Related,
+    Last(usize),
+}
+
 struct Cutter<'a> {
     requests: &'a [Linked],
     /// The writes to the objects that each request has created, and those of each user.
@@ -57,7 +65,9 @@ struct Cutter<'a> {
 impl Suite<'_> {
     /// The routes that write, and have succeeded.
     pub fn write_routes(&self) -> BTreeSet<&Route> {
-        self.writes().map(|position| &self.requests[position].route).collect()
+        let unusable = self.requests.iter().filter(|it| it.is_write && it.is_beyond_lists);
+        let writes = self.writes().map(|position| &self.requests[position]);
+        writes.chain(unusable).map(|request| &request.route).collect()
     }
 
     /// The kinds in the order in which to try them. A long session often covers a short one too.
@@ -68,19 +78,24 @@ impl Suite<'_> {
         };
         let mut groups = BTreeMap::<_, Vec<usize>>::new();
         for target in targets {
-            let Linked { route, tables, .. } = &self.requests[target];
-            groups.entry((route, tables)).or_default().push(target);
+            let Linked { route, effects, .. } = &self.requests[target];
+            groups.entry((route, effects)).or_default().push(target);
+        }
+
+        let mut variants = BTreeMap::<_, Vec<_>>::new();
+        for &(route, effects) in groups.keys() {
+            variants.entry(route).or_default().push(effects);
         }
 
         let cutter = Cutter::new(self);
-        let kinds = groups.iter().map(|(&(route, tables), targets)| {
-            let mut others = groups.keys().filter(|other| other.0 == route && other.1 != tables);
-            let is_minor = others.any(|(_, other)| other.is_superset(tables));
+        let kinds = groups.iter().map(|(&(route, effects), targets)| {
+            let mut variants = variants[route].iter();
+            let is_minor = variants.any(|other| *other != effects && other.is_superset(effects));
             let is_read = !self.requests[targets[0]].is_write;
 
             let candidates = cutter.candidates(targets);
             let length = candidates.front().map_or(0, |it| it.members.len() - it.extras.len());
-            let kind = Kind { route: route.clone(), tables: tables.clone(), candidates };
+            let kind = Kind { route: route.clone(), effects: effects.clone(), candidates };
             ((is_read, is_minor, Reverse(length)), kind)
         });
 
@@ -126,7 +141,8 @@ impl<'a> Cutter<'a> {
 
     /// Tries the shortest session, and then one that gets there another way.
     fn candidates(&self, targets: &[usize]) -> VecDeque<Candidate> {
-        let sessions = targets.iter().filter_map(|it| Some((self.lead_up(*it, 0)?, *it)));
+        let sessions =
+            targets.iter().filter_map(|it| Some((self.lead_up(*it, UserWrites::Related)?, *it)));
         let mut sessions = Vec::from_iter(sessions);
         sessions.shared_sort_by_key(|(members, _)| members.len());
         let Some((shortest, first)) = sessions.first() else { return VecDeque::new() };
@@ -138,18 +154,21 @@ impl<'a> Cutter<'a> {
         let second = different.or(sessions.last()).map_or(*first, |(_, target)| *target);
 
         let mut candidates = VecDeque::new();
-        for (target, writes) in
-            [(*first, 0), (*first, FEW_WRITES), (second, 0), (*first, MANY_WRITES)]
-        {
+        for (target, writes) in [
+            (*first, UserWrites::Related),
+            (*first, UserWrites::Last(FEW_WRITES)),
+            (*first, UserWrites::Last(0)),
+            (second, UserWrites::Related),
+            (*first, UserWrites::Last(MANY_WRITES)),
+        ] {
             let candidate = self.lead_up(target, writes).map(|it| self.with_reads(it, target));
             candidates.extend(candidate.filter(|it| !candidates.contains(it)));
         }
         candidates
     }
 
-    /// A request with its lead-up, which includes this many of its user's last writes. Returns
-    /// `None` if that is too long for a list.
-    fn lead_up(&self, target: usize, recent_writes: usize) -> Option<BTreeSet<usize>> {
+    /// A request with its lead-up. Returns `None` if that is too long for a list.
+    fn lead_up(&self, target: usize, user_writes: UserWrites) -> Option<BTreeSet<usize>> {
         let before = |writes: Option<&'_ Vec<usize>>| -> Vec<usize> {
             let writes = writes.map_or(&[][..], Vec::as_slice);
             let earlier = &writes[..writes.partition_point(|write| *write < target)];
@@ -158,17 +177,26 @@ impl<'a> Cutter<'a> {
 
         let mut members = BTreeSet::new();
         self.add_with_needs(&mut members, target)?;
-        let own = before(self.writes_by.get(&self.requests[target].user));
-        for write in own.into_iter().take(recent_writes) {
-            self.add_with_needs(&mut members, write)?;
+
+        let request = &self.requests[target];
+        let mut own = before(self.writes_by.get(&request.user));
+        let is_thorough = matches!(user_writes, UserWrites::Last(1..));
+        if let UserWrites::Last(count) = user_writes {
+            for write in own.drain(..).take(count) {
+                self.add_with_needs(&mut members, write)?;
+            }
         }
 
+        // A user with a long history belongs to many tests too.
+        let is_private = request.user.is_some() && own.len() <= HISTORY_MAX;
+        own.retain(|write| is_private && may_conflict(&self.requests[*write], request));
         let histories = members.iter().map(|member| before(self.writes_to.get(member)));
         let histories = histories.filter(|history| history.len() <= HISTORY_MAX);
-        for write in Vec::from_iter(histories.flatten()) {
+
+        for write in Vec::from_iter(histories.flatten().chain(own)) {
             let route = &self.requests[write].route;
             let is_new_route = members.iter().all(|it| self.requests[*it].route != *route);
-            if is_new_route || recent_writes > 0 {
+            if is_new_route || is_thorough {
                 self.add_with_needs(&mut members, write)?;
             }
         }
@@ -213,6 +241,14 @@ impl<'a> Cutter<'a> {
         extras.retain(|read| members.insert(*read));
         Candidate { members, target, extras }
     }
+}
+
+fn may_conflict(one: &Linked, other: &Linked) -> bool {
+    let affects = |write: &Linked, it: &Linked| {
+        !write.tables.is_disjoint(&it.tables) || !write.tables.is_disjoint(&it.read_tables)
+    };
+    let is_unknown = |it: &Linked| it.tables.is_empty() && it.read_tables.is_empty();
+    affects(one, other) || affects(other, one) || is_unknown(one) && is_unknown(other)
 }
 
 /// Whether a request reads back what a write has done, in a form that the trials compare.

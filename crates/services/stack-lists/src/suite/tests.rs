@@ -170,6 +170,28 @@ fn a_write_that_is_sent_on_to_another_url_only_counts_there() {
 }
 
 #[test]
+fn a_users_writes_to_the_same_table_share_a_session() {
+    let traffic = [
+        r#"POST /login|{"username":"admin","password":"hunter22"} => 200|{"token":"ann1234token"}"#,
+        "POST /withdraw|authorization: Bearer ann1234token| => 200 => wallets",
+        "POST /notes|authorization: Bearer ann1234token| => 200 => notes",
+        "POST /admin/close|authorization: Bearer ann1234token| => 307|location: /| => wallets",
+    ];
+
+    assert_eq!(candidates(&traffic, "POST /admin/close")[0], [0, 1, 3]);
+}
+
+#[test]
+fn a_token_needs_no_digit() {
+    let traffic = [
+        r#"POST /login => 200|{"token":"kqzwmxrtbvl"}"#,
+        "POST /pay|authorization: Bearer kqzwmxrtbvl| => 200 => orders",
+    ];
+
+    assert_eq!(candidates(&traffic, "POST /pay")[0], [0, 1]);
+}
+
+#[test]
 fn only_a_value_that_changes_each_time_is_a_new_id() {
     let traffic = [
         r#"POST /orders|{"key":"k-1","sku":"tea-5","amount":12345} => 200"#,

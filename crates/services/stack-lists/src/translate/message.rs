@@ -163,7 +163,7 @@ fn implies(body: &BodyDraft, content_type: &str) -> bool {
 }
 
 /// A signup has a password too, but it says so or asks for the password twice.
-fn is_signup(request: &Message) -> bool {
+pub(crate) fn is_signup(request: &Message) -> bool {
     const SEARCHED_MAX: usize = 16 << 10;
     let body = String::from_utf8_lossy(&request.body[..request.body.len().min(SEARCHED_MAX)]);
     let text = format!("{} {} {body}", request.path(), action(&request.target, ""));

@@ -106,6 +106,7 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
         RequestList { starts_new_sessions, not_recorded, not_repeated, ..RequestList::default() };
 
     let mut defined = Vec::from(GENERATED_IDS.map(String::from));
+    let has_sessions = items.iter().any(|item| item.get_ref().get("session").is_some());
     let mut pending = Vec::new();
     for (position, item) in items.iter().enumerate() {
         // Each session has its own user, who knows nothing of what the others have captured.
@@ -118,6 +119,11 @@ fn request_list(system: &System, client: &Fields<'_>, entry: Entry<'_>) -> Parse
 
         let entry = Entry { key: "a request", at: item.span().start, value: item.get_ref() };
         let request = request(system, client, entry, &pending)?;
+        if request.is_once && has_sessions {
+            return Err(entry.error(
+                "a list with sessions cannot use once, because each session starts as a new user",
+            ));
+        }
         for name in request.uses.iter().filter(|it| !defined.contains(it)) {
             if is_argument(name) {
                 list.arguments.push(name.clone());

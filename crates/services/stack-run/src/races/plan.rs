@@ -57,7 +57,8 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
 fn drop_repetitions(steps: &[Step], pairs: &mut Vec<Pair>) {
     let describe = |step: &usize| {
         let step = &steps[*step];
-        (step.session.client, &step.name, step.changed_tables(), step.facts[1].is_empty())
+        let route = (&step.request.machine, &step.name);
+        (step.session.client, route, step.changed_tables(), step.facts[1].is_empty())
     };
     let key = |pair: &Pair| {
         let (kind, earlier) = match &pair.kind {
@@ -78,7 +79,11 @@ fn drop_repetitions(steps: &[Step], pairs: &mut Vec<Pair>) {
         let old = best.entry(key(pair)).or_insert_with(|| place(pair));
         *old = place(pair).min(*old);
     }
-    pairs.retain(|pair| best[&key(pair)].2 == place(pair).2);
+    // A session's last write is what it is for, and may differ from its twins in any other way.
+    pairs.retain(|pair| {
+        let (spans_sessions, later_writes, sessions) = place(pair);
+        best[&key(pair)].2 == sessions || !spans_sessions && later_writes == 0
+    });
 }
 
 /// What a report calls the two sides.
@@ -190,7 +195,9 @@ fn with_others(steps: &[Step], a: usize) -> Vec<(PairKind, usize)> {
     for (b, other) in steps.iter().enumerate().skip(a + 1).filter(|it| it.1.has_succeeded) {
         let is_same_user = step.session == other.session;
         let is_relevant = match (step.writes, other.writes) {
-            (true, true) if is_same_user => step.footprint.conflicts_with(&other.footprint),
+            (true, true) if step.session.client == other.session.client => {
+                step.footprint.conflicts_with(&other.footprint)
+            }
             (true, true) => !step.changed_tables().is_disjoint(&other.changed_tables()),
             (true, false) => other.observes(step),
             (false, true) => step.observes(other),

@@ -52,8 +52,10 @@ impl Destination {
 
         let has_sessions = wishes.is_suite
             && system.programs.iter().any(|it| it.name == client && has_sessions(it));
-        let placeholders =
-            system.programs.iter().filter(|it| wishes.is_suite && is_placeholder(it));
+        let placeholders = system
+            .programs
+            .iter()
+            .filter(|it| wishes.is_suite && it.name == VISITOR && is_placeholder(it));
         let mut replaced = Vec::from_iter(placeholders.map(|it| it.name.clone()));
         replaced.extend((!has_sessions).then(|| client.clone()));
 
@@ -69,7 +71,14 @@ impl Destination {
             let idle = ClientDraft { requests: requests.collect(), ..ClientDraft::default() };
             text += &idle.to_toml(&self.client);
         }
-        self.loader.load(&text)
+
+        let Self { client, .. } = self;
+        self.loader.load(&text).map_err(|why| match format!("{why:#}") {
+            why if self.has_sessions && why.contains("env-file") => anyhow!(
+                "{why}\n  Copy it from whoever recorded the tests, or delete {client} and record them again"
+            ),
+            _ => why,
+        })
     }
 
     pub(super) fn without_replaced_clients(&self, text: &str) -> String {
@@ -131,7 +140,9 @@ fn machines(system: &System, chosen: Option<&str>) -> Result<Vec<String>> {
 
 /// Whether it is the client that a draft starts with.
 fn is_placeholder(program: &Program) -> bool {
-    matches!(program.requests(), [only] if only.method == "GET" && only.path == "/" && only.session.is_none())
+    let [only] = program.requests() else { return false };
+    let is_plain = only.session.is_none() && only.operation.is_none() && only.expected.is_empty();
+    only.method == "GET" && only.path == "/" && is_plain && program.hosts.len() == 1
 }
 
 fn has_sessions(program: &Program) -> bool {

@@ -27,6 +27,7 @@ use splitbrain_term::text::{listed, shown};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use super::suite::renew_checksums;
 use crate::client::client_files::{save_files, saved_credentials};
 use crate::files::Changes;
 
@@ -86,6 +87,7 @@ pub fn move_secrets(file: &Path, only: Option<&str>, names: &[String]) -> Result
     let mut changes = Changes::default();
     let mut summary = String::new();
     for (client, draft, templates) in drafts {
+        text = renew_checksums(&source, &text, client);
         save_files(&draft, &mut changes, &directory, client)?;
         for (path, template) in templates {
             changes.write(&path, template.as_bytes())?;

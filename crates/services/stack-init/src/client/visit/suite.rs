@@ -17,7 +17,7 @@ use std::sync::atomic::AtomicBool;
 use anyhow::{Result, anyhow, ensure};
 use outcome::Outcome;
 pub use runner::{Tests, Urls};
-pub(super) use saved::SavedList;
+pub(super) use saved::{SavedList, renew_checksums};
 use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack_lists::suite::Suite;
 use splitbrain_stack_model::config::read_limited;
@@ -74,8 +74,9 @@ impl Bench<'_> {
         );
 
         if options.only_checks {
-            write_out(&outcome.check())?;
-            return Ok(u8::from(!outcome.is_up_to_date()));
+            let (status, text) = outcome.check();
+            write_out(&text)?;
+            return Ok(status);
         }
 
         let has_sessions = !update.added.is_empty() || !saved.sessions.is_empty();

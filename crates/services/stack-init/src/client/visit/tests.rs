@@ -98,6 +98,18 @@ fn a_csrf_token_is_found_wherever_frameworks_put_it() {
 }
 
 #[test]
+fn a_token_without_digits_is_linked() {
+    check(
+        &[
+            "GET / => 200|<input type=hidden name=csrf_token value=kqzwmxrtbvl>",
+            r#"POST /login|csrf_token=kqzwmxrtbvl => 200|{"token":"pfhgndcsjwy"}"#,
+            "POST /pay|authorization: Bearer pfhgndcsjwy| => 200",
+        ],
+        &["csrf_token = \"{csrf}\"", "Bearer {token}", "!env."],
+    );
+}
+
+#[test]
 fn equal_ids_are_told_apart_by_their_names() {
     check(
         &[

@@ -108,7 +108,7 @@ pub(super) fn note_effects<'c>(
     calls: impl Iterator<Item = &'c Call>,
     exchange: &mut Exchange,
 ) {
-    let mut emptied = BTreeSet::new();
+    let (mut emptied, mut has_truncated) = (BTreeSet::new(), false);
 
     for call in calls {
         if call.is_error() {
@@ -124,7 +124,10 @@ pub(super) fn note_effects<'c>(
         let (resource, verb) = (&call.kind.signature.resource, &call.kind.signature.verb);
         match (resource, call.effect()) {
             // An open transaction counts, because some frameworks commit after responding.
-            (Resource::Table(name), DataEffect::Changed) => exchange.tables.insert(name.clone()),
+            (Resource::Table(name), DataEffect::Changed) => {
+                exchange.statements.insert((name.clone(), verb.clone()));
+                exchange.tables.insert(name.clone())
+            }
             (
                 Resource::Table(name) | Resource::Function(name),
                 DataEffect::Changed | DataEffect::Unknown,
@@ -134,15 +137,23 @@ pub(super) fn note_effects<'c>(
         };
 
         if matches!(resource, Resource::Table(_)) && call.may_write() {
-            exchange.is_reset |= verb == "TRUNCATE";
+            has_truncated |= verb == "TRUNCATE";
             emptied.extend(emptied_tables(&call.text));
         }
     }
-    exchange.is_reset |= emptied.len() > 1;
+
+    // An import may also empty its staging tables, but it goes on to change others.
+    let changes_others = exchange.tables.iter().any(|table| !emptied.contains(short_name(table)));
+    exchange.is_reset = (has_truncated || emptied.len() > 1) && !changes_others;
 }
 
 /// The tables from which some statements delete every row.
 fn emptied_tables(statements: &str) -> impl Iterator<Item = &str> {
-    let deletion = regex!(r"(?i)\bdelete\s+from\s+([^\s;]+)\s*(?:;|$)");
-    deletion.captures_iter(statements).filter_map(|found| Some(found.get(1)?.as_str()))
+    let deletion = regex!(r"(?i)\bdelete\s+from\s+([^\s;]+)\s*(?:;|$)|\btruncate\s+([^;]+)");
+    let lists = deletion.captures_iter(statements).filter_map(|it| it.get(1).or(it.get(2)));
+    lists.flat_map(|list| list.as_str().split([',', ' ', '\n'])).map(short_name)
+}
+
+fn short_name(table: &str) -> &str {
+    table.rsplit('.').next().unwrap_or(table).trim_matches(['"', '`'])
 }

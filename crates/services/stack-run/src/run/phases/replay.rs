@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 
 use serde_json::Value;
 use splitbrain_stack_lists::client_draft::ClientDraft;
-use splitbrain_stack_lists::exchange::Exchange;
-use splitbrain_stack_lists::replay::{Difference, Replay, Standard, data_tables};
+use splitbrain_stack_lists::exchange::{Exchange, data_tables};
+use splitbrain_stack_lists::replay::{Difference, Replay, Standard};
 use splitbrain_stack_model::config::dotenv::Variables;
 use splitbrain_stack_model::config::{Request, System, variable_values};
 use splitbrain_stack_model::ids::HostId;

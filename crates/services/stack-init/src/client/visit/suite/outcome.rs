@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_stack_lists::document::wrap;
 use splitbrain_stack_lists::replay::Difference;
-use splitbrain_stack_lists::suite::{Route, Suite};
+use splitbrain_stack_lists::suite::{Failure, Route, Suite};
 use splitbrain_stack_lists::translate::Translation;
 use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_run::output::redacted;
@@ -36,7 +36,7 @@ pub(super) struct Outcome<'a> {
 
 pub(super) fn no_writes(suite: &Suite<'_>, traffic: &Traffic) -> String {
     let url = &traffic.url;
-    if let (0, Some(status @ 1..)) = (traffic.len(), traffic.exit_status) {
+    if let (0, status @ 1..) = (traffic.len(), traffic.exit_status) {
         return format!(
             "the tests exited with {status} before they sent a request to {url}\n  {HOW_TO_CONNECT}"
         );
@@ -67,18 +67,26 @@ impl<'a> Outcome<'a> {
         let routes = suite.write_routes().into_iter();
         let (ignored, others): (Vec<_>, Vec<_>) =
             routes.partition(|it| system.races.ignores(&it.name));
-        let (covered, missing) = others.into_iter().partition(|it| coverage.tables(it).is_some());
+        let (covered, missing) = others.into_iter().partition(|it| !update.lacks(&coverage, it));
 
         let (client, file) = (&bench.destination.client, system.file.display().to_string());
         Self { client, file, suite, traffic, update, described, covered, ignored, missing }
     }
 
+    /// The tests may only be a part of their suite, so an old gap stays until it has been closed.
     pub(super) fn gaps(&self) -> Gaps {
-        let connections = self.traffic.visit.live_connections.iter();
-        Gaps {
-            live_connections: connections.map(|name| redacted(name)).collect(),
-            writes: self.missing.iter().map(|route| redacted(&route.name)).collect(),
-        }
+        let (saved, coverage) = (self.update.saved, self.update.coverage());
+        let is_open = |name: &String| coverage.routes().all(|route| route.name != *name);
+
+        let connections = self.traffic.visit.live_connections.iter().map(|name| redacted(name));
+        let live_connections =
+            BTreeSet::from_iter(connections.chain(saved.strings("not-recorded")));
+        let missing = self.missing.iter().map(|route| redacted(&route.name));
+        let writes = BTreeSet::from_iter(
+            missing.chain(saved.strings("not-repeated").into_iter().filter(is_open)),
+        );
+
+        Gaps { live_connections: Vec::from_iter(live_connections), writes: Vec::from_iter(writes) }
     }
 
     /// Whether the updated lists have every write, and all of their sessions work.
@@ -86,28 +94,30 @@ impl<'a> Outcome<'a> {
         self.problems().is_empty()
     }
 
-    pub(super) fn is_up_to_date(&self) -> bool {
+    fn is_up_to_date(&self) -> bool {
         self.is_complete() && self.update.added.is_empty() && self.update.removed().is_empty()
     }
 
-    /// The result of `--check`.
-    pub(super) fn check(&self) -> String {
+    /// The exit status and the text for `--check`.
+    pub(super) fn check(&self) -> (u8, String) {
         let Self { file, update, .. } = self;
-        if self.is_up_to_date() {
-            return format!(
-                "\n✓ The lists in {file} have every write of your tests.\n{}",
-                self.coverage()
-            );
+        if self.is_up_to_date() && self.traffic.exit_status != 0 {
+            let why = "Your tests failed, so they may have writes that they did not get to.";
+            return (2, format!("\n? The lists in {file} may be out of date.\n  {why}\n"));
+        } else if self.is_up_to_date() {
+            let headline = format!("The lists in {file} have every kind of write in your tests.");
+            return (0, format!("\n✓ {headline}\n{}", self.coverage()));
         }
 
         let lacking = all(update.added.iter().map(|session| &session.route.name));
         let outdated = all(update.removed().into_keys().map(|old| self.saved_name(old)));
-        format!(
+        let text = format!(
             "\n✗ The lists in {file} are out of date.\n{}{}{}\nTo update them, run this command without --check.\n",
             row("lacking", &lacking),
             row("outdated", &outdated),
             self.problems()
-        )
+        );
+        (1, text)
     }
 
     pub(super) fn summary(&self, is_saved: bool) -> String {
@@ -133,7 +143,7 @@ impl<'a> Outcome<'a> {
 
         let verdict = match self.problems() {
             problems if problems.is_empty() => {
-                "✓ Replayed a session for every write of your tests.\n".into()
+                "✓ Replayed a session for every kind of write in your tests.\n".into()
             }
             problems => format!("? The lists don't repeat every write of your tests.\n{problems}"),
         };
@@ -214,15 +224,23 @@ impl<'a> Outcome<'a> {
         let mut sentences = Vec::from_iter(self.traffic.visit.omissions.iter().take(3).cloned());
 
         let (explained, others) = self.missing.split_at(self.missing.len().min(REASONS_MAX));
+        let coverage = update.coverage();
         for route in explained {
-            let reason = update.failures.get(route).map(|(at, difference)| {
-                let subject = if *at == route.name { "it" } else { at };
-                format!(": {subject} {}", failure(difference))
+            let name = &route.name;
+            let Some(Failure { effects, subject, difference }) = update.failures.get(route) else {
+                sentences.push(format!("No session repeats {name}."));
+                continue;
+            };
+
+            let lacking = coverage.effects(route).map(|covered| {
+                all(effects.difference(covered).filter_map(|it| it.rsplit(' ').next()))
             });
+            let way =
+                lacking.map(|it| format!(" in the case that changes {it}")).unwrap_or_default();
+            let subject = if subject == name { "it" } else { subject };
             sentences.push(format!(
-                "No session repeats {}{}.",
-                route.name,
-                reason.unwrap_or_default()
+                "No session repeats {name}{way}: {subject} {}.",
+                failure(difference)
             ));
         }
         let others = all(others.iter().map(|route| &route.name));

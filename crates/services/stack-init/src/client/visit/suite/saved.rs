@@ -19,8 +19,8 @@ use crate::client::visit::edit::collect_spans;
 /// The keys that say how to send or check a request, rather than what it is.
 const SETTINGS: [&str; 8] =
     ["name", "id", "once", "expect", "timeout", "retries", "backoff", "pause"];
-/// The recorder also writes these, and knows best what a new recording needs.
-const MEASURED: [&str; 3] = ["expect", "timeout", "pause"];
+/// The recorder also writes these, so they are no reason to keep a session.
+const MEASURED: [&str; 2] = ["timeout", "pause"];
 
 #[derive(Default)]
 pub(in crate::client::visit) struct SavedList<'a> {
@@ -51,8 +51,8 @@ pub(super) struct SavedRequest {
     /// Its method and URL, with `*` for each placeholder.
     pub(super) route: String,
     pub(super) comments: Vec<String>,
-    /// The lines of each of its `SETTINGS`.
-    pub(super) settings: BTreeMap<String, String>,
+    /// Where each of its `SETTINGS` is, and its line without a comment.
+    pub(super) settings: BTreeMap<String, (Range<usize>, String)>,
 }
 
 impl<'a> SavedList<'a> {
@@ -89,6 +89,33 @@ impl<'a> SavedList<'a> {
         }
         Ok(list)
     }
+
+    /// The string or the strings in one of the client's own keys.
+    pub(super) fn strings(&self, key: &str) -> Vec<String> {
+        let lines = self.settings.get(key).map_or("", |lines| &self.text[lines.clone()]);
+        let value = lines.parse::<toml::Table>().ok().and_then(|mut table| table.remove(key));
+
+        let items = value.map(|value| value.as_array().cloned().unwrap_or_else(|| vec![value]));
+        items.iter().flatten().filter_map(|item| item.as_str().map(String::from)).collect()
+    }
+}
+
+/// Updates the checksums after splitbrain itself has changed some requests, from `old` to `new`.
+pub(in crate::client::visit) fn renew_checksums(old: &str, new: &str, client: &str) -> String {
+    let (Ok(before), Ok(after)) = (SavedList::read(old, client), SavedList::read(new, client))
+    else {
+        return new.into();
+    };
+
+    let mut text = new.to_owned();
+    for (before, after) in
+        before.sessions.iter().zip(&after.sessions).filter(|(it, _)| !it.is_edited)
+    {
+        let lines = after.requests[0].lines.clone();
+        let renewed = text[lines.clone()].replacen(&before.checksum, &after.checksum, 1);
+        text.replace_range(lines, &renewed);
+    }
+    text
 }
 
 impl SavedSession {
@@ -126,11 +153,19 @@ impl SavedRequest {
         let route =
             regex!(r"\?.*|[^/ ]*\{[^/?]*").replace_all(&url.unwrap_or_default(), "*").into_owned();
 
-        let settings = fields(request).filter(|(key, _)| SETTINGS.contains(key));
-        let settings = settings
-            .map(|(key, value)| (key.to_owned(), format!("{key} = {}\n", &text[value.span()])));
+        // A read only expects an error if the recording had one, which a new one may not.
+        let is_recorded = |key: &str, value: &Spanned<DeValue<'_>>| {
+            key == "expect" && route.starts_with("get ") && text[value.span()].starts_with('4')
+        };
+        let settings =
+            fields(request).filter(|(key, it)| SETTINGS.contains(key) && !is_recorded(key, it));
+        let settings = settings.map(|(key, value)| {
+            (key.to_owned(), (lines_of(text, value), format!("{key} = {}\n", &text[value.span()])))
+        });
+        let settings = settings.collect();
+
         let comments = comments(text, &lines, request);
-        Self { lines, header, route, comments, settings: settings.collect() }
+        Self { lines, header, route, comments, settings }
     }
 
     /// Whether it has something that only its owner can have written.
@@ -192,15 +227,22 @@ fn comments(text: &str, lines: &Range<usize>, request: &Spanned<DeValue<'_>>) ->
     rests.filter(is_owners).map(|comment| format!("{comment}\n")).collect()
 }
 
-/// A login name is kept out of the list too, but the same field of a signup must stay unique.
+/// Finds the fields that `--secret` has moved out, also in a body that is written as a string.
 fn collect_secret_fields(name: &str, value: &Spanned<DeValue<'_>>, names: &mut BTreeSet<String>) {
-    let is_secret = |text: &str| regex!(r"^\{env\.SECRET[\w.]*\}$").is_match(text);
     match value.get_ref() {
         DeValue::Table(_) => {
-            fields(value).for_each(|(key, it)| collect_secret_fields(key, it, names))
+            fields(value).for_each(|(key, it)| collect_secret_fields(key, it, names));
         }
         DeValue::Array(items) => items.iter().for_each(|it| collect_secret_fields(name, it, names)),
-        DeValue::String(text) if is_secret(text) => _ = names.insert(name.into()),
+        DeValue::String(text) => {
+            // Every recording finds these by itself, and the same field of a signup must be unique.
+            let is_usual = regex!("^(LOGIN|PASSWORD|TOKEN|API_KEY)");
+            let text = format!("{name}={text}");
+            let uses = regex!(r#"([\w-]+)(?:=|"\s*:\s*"?)\{env\.(\w+)"#).captures_iter(&text);
+
+            let moved = uses.filter(|found| !is_usual.is_match(&found[2]));
+            names.extend(moved.map(|found| found[1].to_owned()));
+        }
         _ => {}
     }
 }

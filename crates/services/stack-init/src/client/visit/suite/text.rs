@@ -106,12 +106,13 @@ impl Editor<'_> {
 
         let mut drafts = self.added.iter().map(|session| &session.translation.draft);
         let has_secrets = drafts.any(|draft| !draft.credentials.is_empty());
-        let own_file = [env_file(self.client)];
-        let needs_env_file = has_secrets && !settings.contains_key("env-file");
+        let (mut env_files, own_file) = (self.saved.strings("env-file"), env_file(self.client));
+        let needs_env_file = has_secrets && !env_files.contains(&own_file);
+        env_files.push(own_file);
 
         let wanted = [("not-recorded", &gaps.live_connections[..]), ("not-repeated", &gaps.writes)];
         let wanted =
-            needs_env_file.then_some(("env-file", &own_file[..])).into_iter().chain(wanted);
+            needs_env_file.then_some(("env-file", &env_files[..])).into_iter().chain(wanted);
 
         let edits = wanted.filter_map(|(key, values)| {
             let mut line = Document::default();
@@ -147,9 +148,10 @@ impl Editor<'_> {
             let comments = old.comments.iter().filter(|it| !new.comments.contains(it));
             edits.push((new.header.start..new.header.start, comments.cloned().collect()));
 
-            let settings = old.settings.iter().filter(|(key, _)| !new.settings.contains_key(*key));
-            let settings = settings.map(|(_, line)| line.as_str()).collect();
-            edits.push((new.header.end..new.header.end, settings));
+            for (key, (_, line)) in &old.settings {
+                let own = new.settings.get(key).map(|(lines, _)| lines.clone());
+                edits.push((own.unwrap_or(new.lines.end..new.lines.end), line.clone()));
+            }
         }
         Ok(apply(&text, edits))
     }

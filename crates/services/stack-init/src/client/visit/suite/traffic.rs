@@ -28,7 +28,7 @@ pub(super) struct Traffic {
     /// What no list can repeat.
     pub(super) visit: Visit,
     pub(super) server_errors: u64,
-    pub(super) exit_status: Option<i32>,
+    pub(super) exit_status: i32,
     pub(super) url: String,
     pub(super) described: Option<Described>,
 }
@@ -47,7 +47,7 @@ impl Traffic {
             bodies: tempfile::tempfile().context("failed to create a temporary file")?,
             visit: Visit::default(),
             server_errors: 0,
-            exit_status: None,
+            exit_status: 0,
             url: urls[0].1.clone(),
             described: None,
         };
@@ -80,7 +80,8 @@ impl Traffic {
 
         // Part of a suite must not pass for all of it.
         ensure!(!stop.load(Relaxed), "interrupted");
-        traffic.exit_status = exit_status;
+        traffic.exit_status =
+            exit_status.context("a signal ended the tests, so nothing was saved")?;
         if let Some(logs) = logs {
             splitbrain_stack::report::save_logs(&log_directory(), &logs)?;
         }
@@ -109,7 +110,7 @@ impl Traffic {
     fn on_event(&mut self, event: Event<'_>) -> Result<()> {
         match event {
             Event::Finished(exchange) => {
-                self.visit.account_for(&exchange);
+                self.visit.add_live_connection(&exchange);
                 if exchange.is_asset() || exchange.live_connection().is_some() {
                     return Ok(());
                 }
@@ -143,14 +144,9 @@ impl Traffic {
     fn describe(&self) -> String {
         let mut text = format!("Recorded {}.", plural(self.len() as u64, "request"));
 
-        if self.len() > 0 {
-            text += &match self.exit_status {
-                Some(0) => String::new(),
-                Some(status) => {
-                    format!(" The tests exited with {status}, but their requests count.")
-                }
-                None => " A signal ended the tests, but their requests count.".into(),
-            };
+        if self.len() > 0 && self.exit_status != 0 {
+            let status = self.exit_status;
+            text += &format!(" The tests exited with {status}, but their requests count.");
         }
         if self.server_errors > 0 {
             let (count, logs) = (self.server_errors, log_directory());

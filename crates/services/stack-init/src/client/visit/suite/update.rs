@@ -7,7 +7,9 @@ use anyhow::{Result, anyhow};
 use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack_lists::client_draft::ClientDraft;
 use splitbrain_stack_lists::replay::{Difference, Standard};
-use splitbrain_stack_lists::suite::{Coverage, Kinds, Progress, Route, Selection, Session, Suite};
+use splitbrain_stack_lists::suite::{
+    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite,
+};
 use splitbrain_stack_lists::translate::Hints;
 use splitbrain_stack_model::config::{Builtin, RequestList, Role, parse_list};
 use splitbrain_stack_model::ids::HostId;
@@ -32,8 +34,7 @@ pub(super) struct Update<'a> {
     /// What the user's other lists do.
     elsewhere: Coverage,
     pub(super) added: Vec<Session>,
-    /// Why a route got no session, with the route of the request that has failed.
-    pub(super) failures: BTreeMap<Route, (String, Difference)>,
+    pub(super) failures: BTreeMap<Route, Failure>,
     suite_routes: BTreeSet<String>,
 }
 
@@ -77,8 +78,7 @@ impl<'a> Update<'a> {
 
             select(bench, &mut selection, is_isolated)?;
             hopeless.extend(selection.failures.keys().cloned());
-            let failures = selection.failures.into_iter();
-            update.failures.extend(failures.map(|(route, (at, why))| (route, (at.name, why))));
+            update.failures.extend(selection.failures);
             if selection.sessions.is_empty() {
                 break;
             }
@@ -108,6 +108,12 @@ impl<'a> Update<'a> {
         coverage
     }
 
+    /// Whether the lists lack a route, or one of the ways in which it writes.
+    pub(super) fn lacks(&self, coverage: &Coverage, route: &Route) -> bool {
+        let effects = self.failures.get(route).map(|failure| failure.effects.clone());
+        !coverage.covers(route, &effects.unwrap_or_default())
+    }
+
     /// The saved sessions that go, each with the new one that takes its place.
     pub(super) fn removed(&self) -> BTreeMap<usize, Option<usize>> {
         let (client, coverage) = (&self.bench.destination.client, self.coverage());
@@ -130,7 +136,8 @@ impl<'a> Update<'a> {
             }
 
             // A session may also fail because the service is broken today.
-            let is_covered = coverage.routes().any(|route| route.name == *name);
+            let is_covered =
+                coverage.routes().any(|it| it.name == *name && !self.lacks(&coverage, it));
             let is_gone = !self.suite_routes.contains(name)
                 && result.difference.as_ref().is_some_and(|it| GONE.contains(&it.status));
             let has_additions = old.requests.iter().any(|request| request.has_additions());
@@ -208,11 +215,12 @@ impl<'a> Update<'a> {
             }
             for (new, (victim, difference)) in culprits.into_iter().rev() {
                 let session = self.added.remove(new);
-                let at = match victim == session.route.name {
+                let subject = match victim == session.route.name {
                     true => "next to the other sessions, it".into(),
                     false => format!("after it, the session for {victim}"),
                 };
-                self.failures.insert(session.route.clone(), (at, difference));
+                let failure = Failure { effects: session.effects(), subject, difference };
+                self.failures.insert(session.route.clone(), failure);
                 dropped.push(session);
             }
         }
@@ -312,7 +320,7 @@ impl SessionResult {
     /// A rejected form often gets a 200, and only shows in the data.
     fn writes_at(&self, name: &str) -> bool {
         let mut routes = self.coverage.routes().filter(|route| route.name == name);
-        routes.any(|route| self.coverage.tables(route).is_some_and(|tables| !tables.is_empty()))
+        routes.any(|route| self.coverage.effects(route).is_some_and(|effects| !effects.is_empty()))
     }
 }
 

@@ -8,8 +8,8 @@ use splitbrain_stack_lists::exchange::Exchange;
 use splitbrain_stack_lists::suite::{Coverage, Kinds, Progress, Selection, Suite};
 use splitbrain_stack_lists::translate::Hints;
 use splitbrain_stack_model::collect::map_of;
-use splitbrain_stack_model::config::Request;
 use splitbrain_stack_model::config::dotenv::Variables;
+use splitbrain_stack_model::config::{Program, Request};
 use splitbrain_stack_model::ids::{CallId, HostId, ProgramId, Side};
 use splitbrain_stack_model::messages::http::{Message, Reader, Route};
 use splitbrain_stack_model::time::SECOND;
@@ -25,6 +25,8 @@ use crate::run::result::Halt;
 /// new kind among them. A repeated one is meant to exit, so it gets many more.
 const LOOP_REQUESTS: usize = 300;
 const SUITE_REQUESTS: usize = 10_000;
+/// Any further kinds are probably made by IDs that look like words, and would never end.
+const KINDS_MAX: usize = 500;
 /// A program that is silent for this long has hung.
 const SILENCE_MAX: u64 = 120 * SECOND;
 const POLL_INTERVAL: u64 = SECOND / 10;
@@ -88,22 +90,21 @@ fn run_to_end(driver: &mut Driver<'_, '_>, host: HostId) -> Result<(), Halt> {
     run.clients.observe_only(host);
     run.world.start(host);
 
+    let begin = run.world.now();
     let (mut kinds, mut seen) = (BTreeSet::new(), 0);
-    let (mut last_call, mut last_news) = (run.world.now(), (0, run.world.now()));
+    let (mut last_call, mut last_news) = (begin, (0, begin));
     while !run.until(POLL_INTERVAL, |run| !run.world.hosts[host].is_running)? {
         let now = run.world.now();
-        for call in run.world.calls_of(host).skip(seen) {
+        for call in &run.world.calls.made_by(host)[seen..] {
             (seen, last_call) = (seen + 1, now);
-            if kinds.insert(call.kind.clone()) {
+            if kinds.len() < KINDS_MAX && kinds.insert(run.world.record.calls[*call].kind.clone()) {
                 last_news = (seen, now);
             }
         }
 
         // A client that prints its operations is written to loop, and an ordinary run shows it all.
-        let mut operations = run.world.record.operations.iter().filter(|it| it.host == host);
-        let prints_operations = operations.any(|it| Route::parse(&it.invocation.f).is_err());
         let (requests, time) = (seen - last_news.0, now - last_news.1);
-        if !program.repeats && prints_operations && seen > 0 && time >= run.system.time {
+        if !program.repeats && seen > 0 && time >= run.system.time && prints_operations(run, host) {
             break;
         }
 
@@ -112,13 +113,7 @@ fn run_to_end(driver: &mut Driver<'_, '_>, host: HostId) -> Result<(), Halt> {
             false => requests >= LOOP_REQUESTS || time >= SILENCE_MAX,
         };
         if is_loop || now - last_call >= SILENCE_MAX {
-            let gap = format!(
-                "races of any new request that {} sends after its first {seen}: it did not exit",
-                program.name
-            );
-            let advice =
-                if program.repeats { "" } else { ". If it is a test suite, set repeat = true" };
-            driver.totals.not_tested.extend((seen > 0).then(|| gap + advice));
+            driver.totals.not_tested.extend((seen > 0).then(|| describe_loop(program, seen)));
             break;
         }
     }
@@ -128,6 +123,20 @@ fn run_to_end(driver: &mut Driver<'_, '_>, host: HostId) -> Result<(), Halt> {
     }
     run.world.hosts[host].is_running = true;
     Ok(())
+}
+
+/// The operations that a check takes from requests are named after their routes.
+fn prints_operations(run: &Run<'_>, host: HostId) -> bool {
+    let mut operations = run.world.record.operations.iter().filter(|it| it.host == host);
+    operations.any(|operation| Route::parse(&operation.invocation.f).is_err())
+}
+
+fn describe_loop(program: &Program, requests: usize) -> String {
+    let advice = if program.repeats { "" } else { ". If it is a test suite, set repeat = true" };
+    format!(
+        "races of any new request that {} sends after its first {requests}: it did not exit{advice}",
+        program.name
+    )
 }
 
 /// Takes the transcript, and returns the client's requests to the services.
