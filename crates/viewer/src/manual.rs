@@ -51,6 +51,11 @@ pub(crate) fn names() -> impl Iterator<Item = &'static str> {
     PAGES.iter().copied()
 }
 
+/// The Markdown of a page.
+pub(crate) fn text(name: &str) -> Option<&'static str> {
+    splitbrain_sources::text(&format!("{FOLDER}{name}.md"))
+}
+
 /// The picture with this path in the manual.
 pub(crate) fn picture(path: &str) -> Option<&'static str> {
     splitbrain_sources::text(&format!("{FOLDER}{}.svg", path.strip_suffix(".svg")?))

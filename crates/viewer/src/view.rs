@@ -1,7 +1,7 @@
 //! The commands that serve pages, and the answer to each request.
 
 use std::fmt::Write as _;
-use std::io;
+use std::io::{self, IsTerminal as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
@@ -54,6 +54,13 @@ pub fn view(options: &View, lab: Lab) -> Result<u8> {
         anyhow::bail!("{name} is a function, so it has no run to view: splitbrain check {name}");
     }
     let (site, first) = chosen(options.run.as_deref())?;
+
+    // A script or a coding agent wants the text, and would wait for the server without end.
+    let page = first.strip_prefix("manual/").filter(|_| !io::stdout().is_terminal());
+    if let Some(text) = page.and_then(manual::text) {
+        write_out(text)?;
+        return Ok(0);
+    }
     announce(site, &first, options.port, lab)
 }
 

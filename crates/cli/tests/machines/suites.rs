@@ -123,6 +123,16 @@ fn a_write_that_no_session_repeats_keeps_the_test_from_passing() {
 }
 
 #[test]
+fn a_write_that_a_test_expects_to_be_rejected_is_overlapped_with_its_cause() {
+    let here = club("guard");
+    let list = record(&here, "", "ban_after_bonus", 0, &[]);
+    assert!(list.contains("session = \"POST /ban after POST /bonus\""), "{list}");
+    assert_eq!(record(&here, "", "ban_after_bonus", 0, &["are unchanged"]), list);
+
+    check(&here, "sim system.toml --only-races", 1, &["POST /bonus and POST /ban"]);
+}
+
+#[test]
 fn a_pause_between_two_writes_is_kept() {
     let here = club("pause");
     let list = record(&here, "", "slow_comment", 0, &[]);
@@ -160,6 +170,7 @@ fn the_page_for_agents_is_added_without_a_terminal() {
 
     check(&here, "init system.toml --skill", 0, &[".agents/skills/splitbrain/SKILL.md"]);
     check(&here, "init system.toml --skill mine", 0, &[]);
+    check(&here, "view reference/clients", 0, &["# Clients and stubs"]);
     assert!(read(here.join("mine/splitbrain/SKILL.md")).starts_with("---\nname: splitbrain\n"));
 }
 

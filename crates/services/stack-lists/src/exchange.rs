@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::config::METHODS;
 use splitbrain_stack_model::messages::http::{
     MESSAGE_MAX, Message, action, graphql_error, graphql_operation,
@@ -77,6 +78,12 @@ impl Exchange {
         let statements = self.statements.iter().filter(|(table, _)| tables.contains(table));
         let statements = statements.map(|(table, verb)| format!("{verb} {table}"));
         statements.chain(tables.iter().map(|table| (*table).clone())).collect()
+    }
+
+    /// Equal for two requests with the same method, target and body.
+    pub(crate) fn fingerprint(&self) -> u64 {
+        let Message { method, target, body, .. } = &self.request;
+        Fingerprint::of(&(method, target, body)).0
     }
 
     pub fn is_asset(&self) -> bool {

@@ -177,6 +177,13 @@ impl<'a> Sources<'a> {
         self.as_id(wanted).or_else(|| self.in_text(wanted))
     }
 
+    /// Finds an ID in a given response, whatever it is called there.
+    pub(super) fn in_response(&self, wanted: &Wanted<'_>, response: usize) -> Option<Source> {
+        let mut ids =
+            self.earlier(wanted).filter(|it| it.response == response && !it.nouns.is_empty());
+        ids.find_map(|occurrence| self.express(occurrence, wanted))
+    }
+
     /// Chromium exports no HTML for the pages that the user has left, and a rejected form is left
     /// out along with its new token. This takes the last page that may have such a token instead,
     /// and the replay shows whether that works.
@@ -386,13 +393,18 @@ pub(super) fn list_values(
 ) {
     let (response, subject) = (&exchange.response, subject(exchange));
 
+    // The `id` that `POST /tools/7/borrow` returns may be that of its new row in `loans`.
+    let inserts = exchange.statements.iter().filter(|(_, verb)| verb == "INSERT");
+    let own_nouns =
+        Vec::from_iter([subject].into_iter().chain(inserts.map(|(table, _)| noun(table))));
+
     // The items of a long list all have the same nouns.
     let mut known = BTreeMap::<String, Vec<String>>::new();
     for JsonMatch { value, pointer } in parsed.find_in_json(wanted, OCCURRENCES_MAX) {
         let keys =
             pointer.split('/').map(|key| if key.parse::<usize>().is_ok() { "0" } else { key });
         let nouns = known.entry(Vec::from_iter(keys).join("/"));
-        let nouns = nouns.or_insert_with_key(|pointer| json_nouns(pointer, &subject));
+        let nouns = nouns.or_insert_with_key(|pointer| json_nouns(pointer, &own_nouns));
         add(value, Place::Json, &pointer[1..].replace('/', "."), nouns.clone());
     }
 
@@ -422,8 +434,8 @@ pub(super) fn list_values(
     }
 }
 
-/// What the field at a pointer is the ID of, in a response about this subject.
-fn json_nouns(pointer: &str, subject: &str) -> Vec<String> {
+/// What the field at a pointer is the ID of, in a response whose own `id` has these nouns.
+fn json_nouns(pointer: &str, own_nouns: &[String]) -> Vec<String> {
     let key = pointer.rsplit('/').next().unwrap_or_default();
     if !is_id_name(key) {
         return Vec::new();
@@ -431,7 +443,7 @@ fn json_nouns(pointer: &str, subject: &str) -> Vec<String> {
 
     let named = noun(pointer);
     let is_own = noun(key).is_empty() && ["", "item", "list", "row"].contains(&&*named);
-    [named].into_iter().chain(is_own.then(|| subject.into())).collect()
+    [named].into_iter().chain(own_nouns.iter().filter(|_| is_own).cloned()).collect()
 }
 
 /// A name for each part of a URL. In `/tasks/edit/1` and `/tasks?id=1`, that includes `tasks`.

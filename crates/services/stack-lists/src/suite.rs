@@ -3,12 +3,13 @@
 //! Parallel tests arrive interleaved, and nothing says where one of them ends. So `links` follows
 //! the data instead: it connects each request to those that provided its `sent` values and its
 //! `cookies`. A write with everything that it needs is a session, and `sessions` offers the
-//! shortest ones for each kind of write. Links are only guesses, so `selection` keeps a session
-//! once it has worked in a replay.
+//! shortest ones for each kind of write, and for the `pairs` that check a rule. Links are only
+//! guesses, so `selection` keeps a session once it has worked in a replay.
 
 mod cookies;
 mod coverage;
 mod links;
+mod pairs;
 mod selection;
 mod sent;
 mod sessions;
@@ -17,5 +18,6 @@ mod tests;
 
 pub use coverage::{Coverage, Route};
 pub use links::Suite;
+pub use pairs::routes_in;
 pub use selection::{Failure, Progress, Selection, Session};
 pub use sessions::Kinds;

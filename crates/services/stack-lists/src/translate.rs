@@ -71,6 +71,8 @@ pub struct Hints {
     pub uploads: usize,
     /// The values that the client has generated for a single request.
     pub new_ids: BTreeSet<String>,
+    /// For a request, a field and its value, the response that has that ID under another name.
+    pub renamed_ids: BTreeMap<(usize, String, String), usize>,
 }
 
 /// Where a translation departs from its usual guesses.
@@ -82,6 +84,8 @@ pub struct Guesses {
     pub(crate) long_pauses: BTreeSet<usize>,
     /// The requests that may be rejected with this status, because their work has been done.
     pub(crate) conflicts: BTreeMap<usize, u16>,
+    /// Whether the renamed IDs of the hints are mere coincidences.
+    pub(crate) distrusts_renamed_ids: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -134,6 +138,10 @@ pub struct Translations<'a> {
 }
 
 impl<'a> Translations<'a> {
+    pub(crate) fn has_renamed_ids(&self) -> bool {
+        !self.hints.renamed_ids.is_empty()
+    }
+
     pub fn new(
         exchanges: &'a [Exchange],
         system: &'a System,
@@ -297,6 +305,7 @@ impl Translator<'_, '_> {
         let is_offered = self.sources.is_offered(&wanted);
         let source =
             if is_named { self.sources.find(&wanted) } else { self.sources.find_segment(&wanted) };
+        let source = source.or_else(|| self.renamed_source(&wanted));
         let role = self.credential_name(name, value);
         // With a source or a number, a plural is more likely a list of IDs or a count.
         let may_be_plural = source.is_none() && position != Position::JsonNumber;
@@ -401,6 +410,12 @@ impl Translator<'_, '_> {
         other
             .filter(|_| !values::is_password(name) && !values::is_usually_unique(name, ""))
             .unwrap_or(name)
+    }
+
+    fn renamed_source(&self, wanted: &Wanted<'_>) -> Option<Source> {
+        let key = (wanted.request, wanted.name.into(), wanted.value.into());
+        let response = self.hints.renamed_ids.get(&key)?;
+        self.sources.in_response(wanted, *response).filter(|_| !self.guesses.distrusts_renamed_ids)
     }
 
     /// Where a CSRF token probably came from, if no response has it.

@@ -38,7 +38,9 @@ pub fn tune<E>(
     while let Ok(current @ Replay { difference: Some(difference), .. }) = &best.replay
         && tried.len() < REPLAYS_MAX
     {
-        let mut untried = alternatives(&best, difference, standard).into_iter();
+        let distrustful = Guesses { distrusts_renamed_ids: true, ..best.guesses.clone() };
+        let distrustful = translations.has_renamed_ids().then_some(distrustful);
+        let mut untried = distrustful.into_iter().chain(alternatives(&best, difference, standard));
         let Some(guesses) = untried.find(|it| tried.insert(it.clone())) else { break };
         let Ok(translation) = translations.translate(&guesses) else { break };
 

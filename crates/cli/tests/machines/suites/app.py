@@ -68,6 +68,15 @@ def claim_bonus(sql, user, _):
     return 201, {}
 
 
+def ban(sql, user, _):
+    """A member who has had the bonus cannot be banned, nor the other way around."""
+    sql.execute("select 1 from bonuses where owner = %s", (user,))
+    if sql.fetchone():
+        return 409, {}
+    sql.execute("insert into bonuses values (%s, 0) on conflict do nothing", (user,))
+    return 201, {}
+
+
 def change_password(sql, user, body):
     sql.execute("update users set password = %s where id = %s", (body["new_password"], user))
     return 200, {}
@@ -94,6 +103,7 @@ ROUTES = {
     "/notes": add_note,
     "/notes/*/comments": comment,
     "/bonus": claim_bonus,
+    "/ban": ban,
     "/password": change_password,
     "/challenge": challenge,
     "/verify": verify,

@@ -6,6 +6,8 @@ import sys
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 
 PASSWORD = "Kq7-planted-Zp2"
@@ -53,6 +55,13 @@ def slow_comment():
 
 def bonus():
     post("/bonus", new_user())
+
+
+def ban_after_bonus():
+    token = new_user()
+    post("/bonus", token)
+    with suppress(HTTPError):
+        post("/ban", token)
 
 
 def late_bonus():

@@ -42,6 +42,9 @@ pub struct Suite<'a> {
 pub(super) struct Linked {
     pub(super) route: Route,
     pub(super) path: String,
+    /// A hash of its method, target and body.
+    pub(super) content: u64,
+    pub(super) status: u16,
     pub(super) is_write: bool,
     /// Whether a list can repeat it.
     pub(super) is_usable: bool,
@@ -62,6 +65,8 @@ pub(super) struct Linked {
     pub(super) user: Option<usize>,
     /// The values that it seems to have made up, and that its route never gets again.
     pub(super) new_ids: Vec<String>,
+    /// Each field and ID that it has from a response in which the ID has another name.
+    pub(super) renamed_ids: Vec<(String, String, usize)>,
     /// The names that it has given to something.
     names: Vec<String>,
     /// For a read, the writes whose results it is the first to show.
@@ -83,6 +88,8 @@ struct Linker {
     /// The request that has provided each unmistakable value or name, and each ID of a noun.
     by_value: BTreeMap<String, usize>,
     by_noun: BTreeMap<(String, String), usize>,
+    /// The writes that have returned each ID as their own.
+    creators: BTreeMap<String, Vec<usize>>,
     /// The first request with each credential that no response has, such as an API key.
     fixed_users: BTreeMap<String, usize>,
     /// The writes whose results no read has shown yet.
@@ -170,6 +177,8 @@ impl Linker {
         let has_succeeded = (200..400).contains(&exchange.response.status);
         self.requests.push(Linked {
             path: exchange.request.path().into(),
+            content: exchange.fingerprint(),
+            status: exchange.response.status,
             is_write: exchange.is_write(),
             is_usable: !is_droppable && !is_reset && !is_moved,
             is_reset,
@@ -186,9 +195,12 @@ impl Linker {
         // After a reset, the same numbers belong to other rows.
         if is_reset {
             self.by_noun.clear();
+            self.creators.clear();
         }
 
-        let sources = Vec::from_iter(sent.iter().map(|value| self.source(value)));
+        let sources = Vec::from_iter(
+            sent.iter().map(|value| self.source(value).or_else(|| self.link_renamed_id(value))),
+        );
         let provided = self.provided_values(exchange, response);
         self.requests[position].route = self.route(exchange, sent, &provided);
 
@@ -207,6 +219,30 @@ impl Linker {
         id.and_then(|id| self.by_noun.get(&id)).or(self.by_value.get(&sent.value)).copied()
     }
 
+    /// A `seller_id` is the `id` of a user, unless there is a table of sellers.
+    fn link_renamed_id(&mut self, sent: &Sent) -> Option<usize> {
+        let (request, earlier) = self.requests.split_last_mut()?;
+        let is_reference = matches!(sent.place, Place::Path(_)) || values::is_reference(&sent.name);
+        let noun = sent.noun.as_ref().filter(|_| is_reference)?;
+
+        let used = &request.tables | &request.read_tables;
+        if used.iter().any(|table| values::noun(table) == *noun) {
+            return None;
+        }
+
+        let is_related = |creator: &&usize| {
+            let tables = &earlier[**creator].tables;
+            tables.is_empty() && used.is_empty() || !tables.is_disjoint(&used)
+        };
+        // An order's own number says nothing about its seller.
+        let is_other_route = |creator: &&usize| earlier[**creator].path != request.path;
+        let creators = self.creators.get(&sent.value)?.iter().filter(is_related);
+        let creator = *creators.rev().find(is_other_route)?;
+
+        request.renamed_ids.push((sent.name.clone(), sent.value.clone(), creator));
+        Some(creator)
+    }
+
     /// The wanted values in a response.
     fn provided_values(&self, exchange: &Exchange, response: &Captures<'_>) -> Vec<Provided> {
         let wanted = if exchange.is_write() { &self.wanted } else { &self.unexplained };
@@ -219,7 +255,8 @@ impl Linker {
                 || self.tokens.contains(&value);
             if may_be_id && wanted.contains(&value) {
                 let is_listed = name.split('.').any(|key| key.parse::<usize>().is_ok());
-                provided.push(Provided { value, nouns, is_listed });
+                let is_own_id = ["id", "data.id"].contains(&name);
+                provided.push(Provided { value, nouns, is_listed, is_own_id });
             }
         });
 
@@ -228,7 +265,7 @@ impl Linker {
         let words = response.text.split(is_separator).filter(|word| word.len() >= TOKEN_MIN);
         let words = words.flat_map(|word| [word, word.rsplit(['/', '=']).next().unwrap_or(word)]);
         for word in words.filter(|word| self.unexplained.contains(*word)) {
-            provided.push(Provided { value: word.into(), nouns: Vec::new(), is_listed: true });
+            provided.push(Provided { value: word.into(), is_listed: true, ..Provided::default() });
         }
         provided
     }
@@ -354,8 +391,12 @@ impl Linker {
         let position = self.requests.len() - 1;
         let request = &self.requests[position];
 
-        for Provided { value, nouns, is_listed } in provided {
+        for Provided { value, nouns, is_listed, is_own_id } in provided {
             let is_echo = sent.iter().any(|it| it.value == value);
+            if is_own_id && request.is_write && request.is_usable && !is_echo {
+                self.creators.entry(value.clone()).or_default().push(position);
+            }
+
             // A route that creates the same ID again has done so for a new row.
             let replaces = |old: usize| {
                 let is_same_route = self.requests[old].route == request.route;
@@ -406,10 +447,12 @@ fn is_moved(exchange: &Exchange) -> bool {
     [301, 307, 308].contains(&response.status) && is_same_path && tables.is_empty()
 }
 
+#[derive(Default)]
 struct Provided {
     value: String,
     /// What it is the ID of.
     nouns: Vec<String>,
     /// Whether it is one item among others.
     is_listed: bool,
+    is_own_id: bool,
 }

@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use splitbrain_core::Fingerprint;
 use splitbrain_stack_model::collect::set_of;
 use splitbrain_stack_model::config::System;
 
 use super::coverage::{Coverage, Route};
 use super::links::Suite;
+use super::pairs::routes_in;
 use super::sessions::{Candidate, Kind, Kinds};
 use crate::credentials::last_key;
 use crate::exchange::Exchange;
@@ -73,7 +73,7 @@ impl<'a> Selection<'a> {
         mut hints: Hints,
     ) -> Self {
         let mut kinds = VecDeque::from(suite.kinds(wanted));
-        kinds.retain(|kind| !system.races.ignores(&kind.route.name));
+        kinds.retain(|kind| !routes_in(&kind.route.name).any(|it| system.races.ignores(it)));
         hints.secret_fields.extend(suite.secret_fields.iter().cloned());
 
         // Such a value may also turn up in a session that doesn't have its field.
@@ -109,14 +109,14 @@ impl<'a> Selection<'a> {
     pub fn try_next<E>(&mut self, replay: Replayer<'_, E>) -> Result<Progress, E> {
         let Some(candidate) = self.next_candidate() else { return Ok(Progress::Done) };
         let recorded = Vec::from_iter(candidate.members.iter().map(|it| (self.suite.load)(*it)));
-        let target = candidate.members.range(..candidate.target).count();
+        let target = candidate.members.iter().take_while(|it| **it != candidate.target).count();
 
         let hints = self.hints_for(&candidate, &recorded);
         let mut translations = Translations::new(&recorded, self.system, &hints, self.suite.stop);
         let conflicts = recorded[..target]
             .iter()
             .enumerate()
-            .filter_map(|(position, it)| Some((position, *self.conflicts.get(&fingerprint(it))?)));
+            .filter_map(|(position, it)| Some((position, *self.conflicts.get(&it.fingerprint())?)));
         let guesses = Guesses { conflicts: conflicts.collect(), ..Guesses::default() };
 
         let standard = Standard::Session { recorded: &recorded, target };
@@ -125,7 +125,7 @@ impl<'a> Selection<'a> {
         };
         let Tuned { translation, replay, guesses } = tuned;
         let conflicts = guesses.conflicts.into_iter();
-        self.conflicts.extend(conflicts.map(|(at, status)| (fingerprint(&recorded[at]), status)));
+        self.conflicts.extend(conflicts.map(|(at, status)| (recorded[at].fingerprint(), status)));
 
         Ok(self.weigh(&candidate, translation, replay?))
     }
@@ -154,6 +154,14 @@ impl<'a> Selection<'a> {
         let members = candidate.members.iter().map(|member| &self.suite.requests[*member]);
         hints.new_ids = members.flat_map(|member| member.new_ids.iter().cloned()).collect();
 
+        let position = |member: &usize| candidate.members.iter().position(|it| it == member);
+        for (request, member) in candidate.members.iter().enumerate() {
+            for (name, value, source) in &self.suite.requests[*member].renamed_ids {
+                let key = (request, name.clone(), value.clone());
+                hints.renamed_ids.extend(position(source).map(|source| (key, source)));
+            }
+        }
+
         let texts =
             recorded.iter().map(|it| format!("{} {}", it.request.target, it.request.data()));
         let text = String::from_iter(texts);
@@ -171,7 +179,7 @@ impl<'a> Selection<'a> {
         mut translation: Translation,
         replay: Replay,
     ) -> Progress {
-        let members = Vec::from_iter(candidate.members.iter().copied());
+        let members = &candidate.members;
         let route_at = |position: usize| &self.suite.requests[members[position]].route;
         let kind = self.kinds.front_mut().expect("the candidate has a kind");
         let is_spent = replay.difference.as_ref().is_some_and(|it| it.pass > 1);
@@ -181,7 +189,7 @@ impl<'a> Selection<'a> {
             let failed = members[difference.request];
             if candidate.extras.contains(&failed) {
                 let mut shorter = candidate.clone();
-                shorter.members.remove(&failed);
+                shorter.members.remove(difference.request);
                 kind.candidates.push_front(shorter);
                 return Progress::NeedsFreshData;
             }
@@ -205,6 +213,8 @@ impl<'a> Selection<'a> {
         }
         translation.draft.adapt_to(&replay);
 
+        // A pair's name is not the route of any one request.
+        coverage.add(&kind.route, []);
         let route = kind.route.clone();
         let session = Session { route, translation, coverage, is_repeatable: !is_spent };
         let rank =
@@ -240,9 +250,4 @@ impl Session {
     pub fn effects(&self) -> BTreeSet<String> {
         set_of(self.coverage.effects(&self.route).into_iter().flatten().cloned())
     }
-}
-
-fn fingerprint(exchange: &Exchange) -> u64 {
-    let request = &exchange.request;
-    Fingerprint::of(&(&request.method, &request.target, &request.body)).0
 }

@@ -11,6 +11,7 @@ use splitbrain_core::SharedSort;
 
 use super::coverage::Route;
 use super::links::{Linked, Suite};
+use super::pairs::Pair;
 use crate::exchange::REQUESTS_MAX;
 
 /// An object with more writes belongs to many tests.
@@ -27,6 +28,7 @@ const WRITING_READS_MAX: usize = 3;
 /// Which requests need a session.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kinds {
+    /// The writes, and the pairs of them that check a rule.
     Writes,
     WritesAndReads,
 }
@@ -39,8 +41,8 @@ pub(super) struct Kind {
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Candidate {
-    /// The positions of its requests in the suite.
-    pub(super) members: BTreeSet<usize>,
+    /// The positions of its requests in the suite, in the order in which it sends them.
+    pub(super) members: Vec<usize>,
     /// The request that it is about.
     pub(super) target: usize,
     /// The reads that no other member needs.
@@ -101,7 +103,8 @@ impl Suite<'_> {
 
         let mut kinds = Vec::from_iter(kinds);
         kinds.shared_sort_by_key(|(rank, _)| *rank);
-        kinds.into_iter().map(|(_, kind)| kind).collect()
+        let pairs = (wanted == Kinds::Writes).then(|| cutter.pairs()).into_iter().flatten();
+        kinds.into_iter().map(|(_, kind)| kind).chain(pairs).collect()
     }
 
     fn usable(&self) -> impl Iterator<Item = usize> {
@@ -165,6 +168,48 @@ impl<'a> Cutter<'a> {
             candidates.extend(candidate.filter(|it| !candidates.contains(it)));
         }
         candidates
+    }
+
+    /// A kind for each pair of routes that a test sends to check a rule.
+    fn pairs(&self) -> Vec<Kind> {
+        let mut shortest = BTreeMap::<Route, Vec<Candidate>>::new();
+
+        for pair in (0..self.requests.len()).filter_map(|it| Pair::ending_at(self.requests, it)) {
+            // The writes of a user that all tests share only meet by chance.
+            let Linked { user, is_usable, .. } = &self.requests[pair.second];
+            if *is_usable && user.is_some() && self.writes_by[user].len() > MANY_WRITES {
+                continue;
+            }
+
+            let ways = [UserWrites::Related, UserWrites::Last(MANY_WRITES)].into_iter();
+            let mut new = Vec::from_iter(ways.filter_map(|writes| self.pair_session(pair, writes)));
+            new.dedup();
+
+            let length = |all: &[Candidate]| all.last().map_or(usize::MAX, |it| it.members.len());
+            let old = shortest.entry(pair.route(self.requests)).or_default();
+            if length(&new) < length(old) {
+                *old = new;
+            }
+        }
+
+        let kinds = shortest.into_iter();
+        kinds
+            .map(|(route, all)| Kind { route, effects: BTreeSet::new(), candidates: all.into() })
+            .collect()
+    }
+
+    /// Ends with the pair, so that everything else is ready when the trials overlap it.
+    fn pair_session(&self, pair: Pair, user_writes: UserWrites) -> Option<Candidate> {
+        let Pair { first, second } = pair;
+        let mut members =
+            &self.lead_up(first, user_writes)? | &self.lead_up(second, user_writes)?;
+        members.remove(&first);
+        if members.iter().any(|member| self.requests[*member].needs.contains(&first)) {
+            return None;
+        }
+
+        let members = members.into_iter().chain([first, second]).collect();
+        Some(Candidate { members, target: second, extras: BTreeSet::new() })
     }
 
     /// A request with its lead-up. Returns `None` if that is too long for a list.
@@ -239,7 +284,7 @@ impl<'a> Cutter<'a> {
         }
 
         extras.retain(|read| members.insert(*read));
-        Candidate { members, target, extras }
+        Candidate { members: Vec::from_iter(members), target, extras }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Made-up suites, and the sessions that they must be cut into.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use splitbrain_stack_model::messages::http::Message;
@@ -23,18 +24,17 @@ fn message(text: &str) -> Message {
     }
 }
 
-/// `request => response => table`, where a read reads the table and a write changes it.
+/// `request => response => table`, where a request reads the table, and a write also changes it.
 fn exchange(text: &str) -> Exchange {
     let parts = Vec::from_iter(text.split(" => "));
     let (request, response) = (message(parts[0]), message(parts[1]));
     let mut exchange = Exchange { request, response, ..Exchange::default() };
 
-    let tables = parts[2..].iter().map(|table| (*table).to_owned()).collect();
-    if exchange.is_write() {
-        exchange.tables = tables;
-    } else {
-        exchange.read_tables = tables;
+    let tables: BTreeSet<String> = parts[2..].iter().map(|table| (*table).to_owned()).collect();
+    if exchange.is_write() && exchange.response.status < 400 {
+        exchange.tables = tables.clone();
     }
+    exchange.read_tables = tables;
     exchange.is_reset = exchange.request.target == "/reset";
     exchange
 }
@@ -45,7 +45,7 @@ fn candidates(traffic: &[impl AsRef<str>], route: &str) -> Vec<Vec<usize>> {
     let suite = Suite::new(traffic.len(), load, stop).expect("nothing interrupts it");
 
     let kinds = suite.kinds(Kinds::Writes).into_iter().filter(|kind| kind.route.name == route);
-    kinds.flat_map(|kind| kind.candidates).map(|it| it.members.into_iter().collect()).collect()
+    kinds.flat_map(|kind| kind.candidates).map(|it| it.members).collect()
 }
 
 #[test]
@@ -189,6 +189,48 @@ fn a_token_needs_no_digit() {
     ];
 
     assert_eq!(candidates(&traffic, "POST /pay")[0], [0, 1]);
+}
+
+#[test]
+fn an_id_may_have_another_name_where_it_is_used() {
+    let traffic = [
+        r#"POST /signup => 201|{"id":4} => users"#,
+        r#"POST /notes => 201|{"id":4} => notes"#,
+        r#"POST /orders|{"seller_id":4} => 201 => orders => users"#,
+        r#"POST /reviews|{"product_id":4} => 201 => products => users"#,
+    ];
+
+    assert_eq!(candidates(&traffic, "POST /orders")[0], [0, 2]);
+    assert_eq!(candidates(&traffic, "POST /reviews")[0], [3]);
+}
+
+#[test]
+fn a_rejected_write_directly_follows_its_cause() {
+    let traffic = [
+        r#"POST /orders => 201|{"id":1} => orders"#,
+        "POST /orders/1/ship => 200 => orders",
+        "POST /orders/1/ship => 409 => orders",
+        r#"POST /reasons => 201|{"id":7} => reasons"#,
+        r#"POST /orders/1/cancel|{"reason_id":7} => 409 => orders"#,
+    ];
+
+    let guard = "POST /orders/*/cancel after POST /orders/*/ship";
+    assert_eq!(candidates(&traffic, guard)[0], [0, 3, 1, 4]);
+    assert!(candidates(&traffic, "POST /orders/*/ship after POST /orders/*/ship").is_empty());
+}
+
+#[test]
+fn a_users_two_objects_stay_together() {
+    let user = "authorization: Bearer ann1234token";
+    let traffic = [
+        format!(r#"POST /drafts|{user}| => 201|{{"id":1}} => drafts"#),
+        format!("POST /drafts/1/issue|{user}| => 200 => drafts"),
+        format!(r#"POST /drafts|{user}| => 201|{{"id":2}} => drafts"#),
+        format!("POST /drafts/2/issue|{user}| => 200 => drafts"),
+    ];
+
+    let pair = "POST /drafts/*/issue after POST /drafts/*/issue";
+    assert_eq!(candidates(&traffic, pair)[0], [0, 2, 1, 3]);
 }
 
 #[test]

@@ -157,6 +157,10 @@ impl Request {
         if self.is_stream { self.timeout } else { recovery }
     }
 
+    pub fn expects_rejection(&self) -> bool {
+        self.expected.iter().min().is_some_and(|status| *status >= 400)
+    }
+
     pub fn allows(&self, status: u16) -> bool {
         self.expected.is_empty() || self.expected.contains(&status)
     }

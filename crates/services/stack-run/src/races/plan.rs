@@ -32,7 +32,10 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
         if (step.writes || step.nests_calls) && !step.request.is_stream {
             own.push(PairKind::Burst);
         }
-        for (kind, b) in own.into_iter().map(|it| (it, a)).chain(with_others(steps, a)) {
+
+        let guard = is_guarded(steps, a).then_some((PairKind::Neighbour, a + 1));
+        for (kind, b) in own.into_iter().map(|it| (it, a)).chain(guard).chain(with_others(steps, a))
+        {
             let starts = starts(steps, &kind, [step, &steps[b]]).into_iter();
             pairs.extend(starts.map(|start| Pair { kind: kind.clone(), steps: [a, b], start }));
         }
@@ -45,7 +48,9 @@ pub fn pairs(system: &System, steps: &[Step]) -> Vec<Pair> {
         let spans_sessions =
             step.session.client == other.session.client && step.session != other.session;
         // A job that can miss its data also spoils the references of the other pairs.
-        let is_urgent = matches!(pair.kind, PairKind::Background | PairKind::Twice) && step.writes;
+        let is_guard = !other.has_succeeded;
+        let is_urgent =
+            is_guard || matches!(pair.kind, PairKind::Background | PairKind::Twice) && step.writes;
         let is_risky_burst = pair.kind == PairKind::Burst && step.nests_calls;
         (!is_urgent, spans_sessions, pair.kind.clone(), !is_risky_burst, Reverse(step.reach()))
     });
@@ -188,6 +193,19 @@ fn with_itself(system: &System, steps: &[Step], position: usize) -> Vec<PairKind
     let creators = creators.filter(|creator| !(has_login && is_last_write(*creator)));
     kinds.extend(creators.map(PairKind::SharedObject));
     kinds
+}
+
+/// Whether the next step is a write that this one makes the service reject. If they overlap, both
+/// may get through.
+fn is_guarded(steps: &[Step], position: usize) -> bool {
+    let step = &steps[position];
+    let Some(next) = steps.get(position + 1).filter(|it| it.session == step.session) else {
+        return false;
+    };
+
+    let needs_step = step.request.captures.iter().any(|(name, _)| next.request.uses.contains(name));
+    let is_rejected = next.request.expects_rejection() && !next.has_succeeded && !next.is_read;
+    step.writes && is_rejected && !needs_step && step.footprint.conflicts_with(&next.footprint)
 }
 
 fn with_others(steps: &[Step], a: usize) -> Vec<(PairKind, usize)> {

@@ -123,10 +123,6 @@ impl Step {
         self.consulted.contains(name) || touched.contains(name) && !written.contains(name)
     }
 
-    pub(crate) fn expects_rejection(&self) -> bool {
-        self.request.expected.iter().min().is_some_and(|it| *it >= 400)
-    }
-
     pub(crate) fn changed_tables(&self) -> BTreeSet<&String> {
         self.facts.iter().flatten().filter(|it| it.is_row()).map(|it| &it.subject.1).collect()
     }

@@ -262,7 +262,7 @@ impl<'a> Outcome<'a> {
 
         if !self.missing.is_empty() {
             sentences.push(
-                "A session cannot use a link from an email or a value that a script computes. Write such a request into a list yourself, or add its route to `ignore` under [races]."
+                "A session fails if it needs a link from an email, a value that a script computes, or an ID that splitbrain could not trace. Add a session for such a write yourself, or add its route to `ignore` under [races]."
                     .into(),
             );
         }

@@ -8,7 +8,7 @@ use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack_lists::client_draft::ClientDraft;
 use splitbrain_stack_lists::replay::{Difference, Standard};
 use splitbrain_stack_lists::suite::{
-    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite,
+    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite, routes_in,
 };
 use splitbrain_stack_lists::translate::Hints;
 use splitbrain_stack_model::config::{Builtin, RequestList, Role, parse_list};
@@ -302,10 +302,16 @@ impl<'a> Update<'a> {
         });
 
         let replays = replays.map_err(|halt| error(halt, self.bench.runner.system))?;
-        let results = replays.into_iter().map(|replay| {
+        let results = replays.into_iter().zip(list.sessions()).map(|(replay, requests)| {
             let load = &|position: usize| replay.first_pass[position].clone();
             let sent = Suite::new(replay.first_pass.len(), load, stop);
-            let coverage = sent.map_err(|_| anyhow!("interrupted"))?.coverage();
+            let mut coverage = sent.map_err(|_| anyhow!("interrupted"))?.coverage();
+
+            // No single request shows the pair of routes that a session may be named for.
+            let pair = requests[0].session.clone().filter(|name| routes_in(name).count() > 1);
+            if let Some((name, last)) = pair.zip(requests.last()) {
+                coverage.add(&Route { name, machine: last.machine.clone() }, []);
+            }
             Ok(SessionResult { coverage, difference: replay.difference })
         });
         results.collect()

@@ -76,7 +76,7 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
         totals.not_tested.extend(uncompared_stores(database, steps));
     }
     totals.not_tested.extend(unseen_commits(steps, &database.tables));
-    let repeated = steps.iter().filter(|it| it.has_succeeded || it.expects_rejection());
+    let repeated = steps.iter().filter(|it| it.has_succeeded || it.request.expects_rejection());
     totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
 }
 
