@@ -32,7 +32,9 @@ impl Pair {
 
         let is_first = |position: &usize| {
             let write = &requests[*position];
-            let is_seen = !write.tables.is_disjoint(&request.read_tables);
+            // Only the first table of a join is known, so the same object is evidence too.
+            let is_seen = !write.tables.is_disjoint(&request.read_tables)
+                || !write.tables.is_empty() && !write.objects.is_disjoint(&request.objects);
             let is_twin = write.route == request.route && write.objects != request.objects;
             let is_candidate =
                 write.is_usable && write.is_write && is_seen && (is_rejected || is_twin);

@@ -127,7 +127,7 @@ impl<'a> Selection<'a> {
         let conflicts = guesses.conflicts.into_iter();
         self.conflicts.extend(conflicts.map(|(at, status)| (recorded[at].fingerprint(), status)));
 
-        Ok(self.weigh(&candidate, translation, replay?))
+        Ok(self.weigh(&candidate, translation, &replay?))
     }
 
     fn next_candidate(&mut self) -> Option<Candidate> {
@@ -177,7 +177,7 @@ impl<'a> Selection<'a> {
         &mut self,
         candidate: &Candidate,
         mut translation: Translation,
-        replay: Replay,
+        replay: &Replay,
     ) -> Progress {
         let members = &candidate.members;
         let route_at = |position: usize| &self.suite.requests[members[position]].route;
@@ -211,7 +211,7 @@ impl<'a> Selection<'a> {
                 coverage.add(route_at(position), exchange.effects());
             }
         }
-        translation.draft.adapt_to(&replay);
+        translation.draft.adapt_to(replay);
 
         // A pair's name is not the route of any one request.
         coverage.add(&kind.route, []);

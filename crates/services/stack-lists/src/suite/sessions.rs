@@ -203,7 +203,7 @@ impl<'a> Cutter<'a> {
         let Pair { first, second } = pair;
         let mut members =
             &self.lead_up(first, user_writes)? | &self.lead_up(second, user_writes)?;
-        members.remove(&first);
+        members.retain(|member| ![first, second].contains(member));
         if members.iter().any(|member| self.requests[*member].needs.contains(&first)) {
             return None;
         }

@@ -8,7 +8,7 @@ use crate::body_draft::BodyDraft;
 use crate::credentials::Credentials;
 use crate::exchange::Exchange;
 use crate::regex;
-use crate::sources::Wanted;
+use crate::sources::{Source, Wanted};
 use crate::values;
 
 /// These describe the browser and its request. Frameworks use the last four against cross-site
@@ -55,6 +55,9 @@ impl Translator<'_, '_> {
             if let Some(template) = self.scripted_cookie(name, value, machine) {
                 fields["cookies"][name] = template.into();
             }
+        }
+        for name in self.cookies_of_others(exchange) {
+            fields["cookies"][name] = "".into();
         }
         if self.is_graphql && matches!(body, Some(BodyDraft::Json(_))) {
             fields["graphql"] = true.into();
@@ -107,14 +110,41 @@ impl Translator<'_, '_> {
         })
     }
 
+    /// The cookies that an earlier login has got, if this is a login without them. The service
+    /// might otherwise end the first user's session.
+    fn cookies_of_others(&self, exchange: &Exchange) -> Vec<String> {
+        let has_cookies = sent_cookies(&exchange.request).next().is_some();
+        if !self.credentials.has_password() || has_cookies {
+            return Vec::new();
+        }
+
+        let earlier = self.exchanges[..self.current()].iter();
+        let writes = earlier.filter(|it| it.machine == exchange.machine && it.is_write());
+        let cookies = writes.flat_map(|write| write.response.cookies());
+        let renewed = |name: &str| exchange.response.cookies().any(|cookie| cookie.0 == name);
+        cookies.filter(|(name, _)| renewed(name)).map(|(name, _)| name.to_owned()).collect()
+    }
+
     /// The client keeps the cookies that responses set. Any other cookie was either set by a
     /// script, or is left over from an earlier visit.
     fn scripted_cookie(&mut self, name: &str, value: &str, machine: &str) -> Option<String> {
         let mut earlier =
             self.exchanges[..self.current()].iter().filter(|it| it.machine == machine);
-        if earlier.clone().flat_map(|it| it.response.cookies()).any(|(other, _)| other == name) {
-            return None;
+        let setters = self.exchanges[..self.current()].iter().enumerate().rev();
+        let mut setters = setters.filter(|(_, it)| it.machine == machine).filter_map(|(at, it)| {
+            it.response.cookies().find(|cookie| cookie.0 == name).map(|cookie| (at, cookie.1))
+        });
+        if let Some((_, latest)) = setters.next() {
+            // A test may have several users, whereas a client keeps only the latest one's cookie.
+            let (response, _) = setters.find(|(_, older)| *older == value && latest != value)?;
+            let source = Source {
+                response,
+                expression: escape(&format!("cookie.{name}")),
+                is_number: false,
+            };
+            return Some(self.capture(source, name, value, Position::Head));
         }
+
         let wanted = Wanted { request: self.current(), name, value, labels: &self.labels };
         let is_random = values::is_random(value);
         if let Some(source) = is_random.then(|| self.sources.find(&wanted)).flatten() {

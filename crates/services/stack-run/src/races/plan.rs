@@ -73,10 +73,13 @@ fn drop_repetitions(steps: &[Step], pairs: &mut Vec<Pair>) {
         };
         (kind, earlier, BTreeSet::from_iter(pair.steps.iter().map(describe)))
     };
+    let later_writes = |step: usize| {
+        let later = steps[step + 1..].iter().take_while(|it| it.session == steps[step].session);
+        later.filter(|step| step.writes).count()
+    };
     let place = |pair: &Pair| {
         let sessions = pair.steps.map(|step| steps[step].session);
-        let later = steps[pair.steps[B] + 1..].iter().take_while(|it| it.session == sessions[B]);
-        (sessions[A] != sessions[B], later.filter(|step| step.writes).count(), sessions)
+        (sessions[A] != sessions[B], later_writes(pair.steps[B]), sessions)
     };
 
     let mut best = BTreeMap::new();
@@ -84,10 +87,13 @@ fn drop_repetitions(steps: &[Step], pairs: &mut Vec<Pair>) {
         let old = best.entry(key(pair)).or_insert_with(|| place(pair));
         *old = place(pair).min(*old);
     }
+
     // A session's last write is what it is for, and may differ from its twins in any other way.
     pairs.retain(|pair| {
-        let (spans_sessions, later_writes, sessions) = place(pair);
-        best[&key(pair)].2 == sessions || !spans_sessions && later_writes == 0
+        let (spans_sessions, writes_after_b, sessions) = place(pair);
+        let is_at_end =
+            writes_after_b == 0 && (!spans_sessions || later_writes(pair.steps[A]) == 0);
+        is_at_end || best[&key(pair)].2 == sessions
     });
 }
 

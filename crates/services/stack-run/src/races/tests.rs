@@ -3,14 +3,12 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use splitbrain_core::Rng;
 use splitbrain_stack_model::config::{Builtin, Request, System, parse};
 use splitbrain_stack_model::messages::http::{CookieJar, Message, Reader};
 use splitbrain_stack_model::recipe::pair::PairKind;
 
 use super::compare::References;
 use super::facts::{Fact, FactKind, Ids, Row};
-use super::recording::{Recorded, request_list};
 use super::trial::{A, B, Reply, Schedule, Trial};
 use super::vary;
 

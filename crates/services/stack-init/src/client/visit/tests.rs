@@ -110,6 +110,24 @@ fn a_token_without_digits_is_linked() {
 }
 
 #[test]
+fn two_users_keep_their_own_cookies() {
+    check(
+        &[
+            "POST /login|user=ann&password=hunter22 => 200|set-cookie: sid=ann1234|",
+            "POST /login|user=bob&password=hunter22 => 200|set-cookie: sid=bob1234|",
+            "POST /pay|cookie: sid=ann1234| => 200",
+            "POST /thank|cookie: sid=bob1234| => 200",
+        ],
+        &[
+            "capture.sid = \"cookie.sid\"",
+            "cookies.sid = \"\"",
+            "/pay\"\ncookies.sid = \"{sid}\"",
+            "!1234",
+        ],
+    );
+}
+
+#[test]
 fn equal_ids_are_told_apart_by_their_names() {
     check(
         &[

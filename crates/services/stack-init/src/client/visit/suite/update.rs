@@ -16,7 +16,7 @@ use splitbrain_stack_model::ids::HostId;
 use splitbrain_stack_run::output::conceal;
 use splitbrain_stack_run::run::{Halt, LiveSystem, Replayer};
 
-use super::saved::SavedList;
+use super::saved::{SavedList, SavedRequest};
 use super::text::{Editor, Gaps, ListText, Origin, can_replace};
 use crate::client::client_files::saved_credentials;
 use crate::client::visit::bench::{Bench, error};
@@ -140,7 +140,7 @@ impl<'a> Update<'a> {
                 coverage.routes().any(|it| it.name == *name && !self.lacks(&coverage, it));
             let is_gone = !self.suite_routes.contains(name)
                 && result.difference.as_ref().is_some_and(|it| GONE.contains(&it.status));
-            let has_additions = old.requests.iter().any(|request| request.has_additions());
+            let has_additions = old.requests.iter().any(SavedRequest::has_additions);
             if !result.works() && !has_additions && (is_covered || is_gone) {
                 removed.insert(position, None);
             }

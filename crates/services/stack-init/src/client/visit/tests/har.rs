@@ -1,9 +1,9 @@
 //! Which entries of a HAR file end up in the visit.
 
 use serde_json::{Value, json};
-use splitbrain_stack_lists::exchange;
 use splitbrain_stack_lists::exchange::{Exchange, Visit};
 
+use super::exchange;
 use crate::client::har;
 use crate::client::visit::journal::Journal;
 use crate::client::visit::origins::visit_from_har;
