@@ -23,6 +23,7 @@ create table users (id serial primary key, email text unique, password text, cha
                     token text default md5(random()::text));
 create table notes (id serial primary key, owner int, title text, updated bigint);
 create table comments (note int);
+create table bans (owner int primary key);
 create table bonuses (owner int, amount int);
 insert into users (email, password) values ('admin@example.com', 'Adm1n-first');";
 const RECORD: &str = "init system.toml --record --port=0";
@@ -129,7 +130,7 @@ fn a_write_that_a_test_expects_to_be_rejected_is_overlapped_with_its_cause() {
     assert!(list.contains("session = \"POST /ban after POST /bonus\""), "{list}");
     assert_eq!(record(&here, "", "ban_after_bonus", 0, &["are unchanged"]), list);
 
-    check(&here, "sim system.toml --only-races", 1, &["POST /bonus and POST /ban"]);
+    check(&here, "sim system.toml --only-races", 1, &["POST /bonus overlaps POST /ban"]);
 }
 
 #[test]

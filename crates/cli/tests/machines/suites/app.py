@@ -61,8 +61,10 @@ def comment(sql, _, body):
 
 
 def claim_bonus(sql, user, _):
+    sql.execute("select 1 from bans where owner = %s", (user,))
+    is_banned = sql.fetchone()
     sql.execute("select 1 from bonuses where owner = %s", (user,))
-    if sql.fetchone():
+    if sql.fetchone() or is_banned:
         return 409, {}
     sql.execute("insert into bonuses values (%s, 10)", (user,))
     return 201, {}
@@ -73,7 +75,7 @@ def ban(sql, user, _):
     sql.execute("select 1 from bonuses where owner = %s", (user,))
     if sql.fetchone():
         return 409, {}
-    sql.execute("insert into bonuses values (%s, 0) on conflict do nothing", (user,))
+    sql.execute("insert into bans values (%s) on conflict do nothing", (user,))
     return 201, {}
 
 

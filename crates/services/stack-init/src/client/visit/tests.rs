@@ -119,9 +119,9 @@ fn two_users_keep_their_own_cookies() {
             "POST /thank|cookie: sid=bob1234| => 200",
         ],
         &[
-            "capture.sid = \"cookie.sid\"",
+            "capture.token = \"cookie.sid\"",
             "cookies.sid = \"\"",
-            "/pay\"\ncookies.sid = \"{sid}\"",
+            "/pay\"\ncookies.sid = \"{token}\"",
             "!1234",
         ],
     );

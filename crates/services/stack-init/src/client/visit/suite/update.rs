@@ -192,6 +192,11 @@ impl<'a> Update<'a> {
 
             let mut culprits = BTreeMap::new();
             for (origin, result) in origins.into_iter().zip(results) {
+                // On fresh data, a session may do what an earlier candidate had already done.
+                if let Origin::Added(new) = origin {
+                    self.added[new].coverage.extend(&result.coverage);
+                }
+
                 let Some(difference) = result.difference else { continue };
                 let (name, expected_passes) = match origin {
                     Origin::Added(new) => {
