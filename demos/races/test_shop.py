@@ -6,6 +6,7 @@ import unittest
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
+
 def post(path: str) -> dict[str, object]:
     with urlopen(os.environ["BASE_URL"] + path, b"") as response:
         return dict(json.load(response))
