@@ -43,10 +43,13 @@ for request in [entry["request"] for entry in json.load(open("visit.har"))["log"
     headers.update({"Content-Type": body["mimeType"]} if body else {})
     build_opener(ProxyHandler({})).open(Request(url, body and body["text"].encode(), headers)).read()
 "#;
-const COMMANDS: [(&str, i32); 8] = [
+/// These need a Compose file and a test suite.
+const DRAFTS: [(&str, i32); 3] = [
     ("init draft.toml --host", 0),
     ("init suite.toml --record --port=0 -- /usr/bin/python3 suite.py", 0),
     ("init suite.toml --record --port=0 --check -- /usr/bin/python3 suite.py", 0),
+];
+const COMMANDS: [(&str, i32); 5] = [
     ("init system.toml --har visit.har", 0),
     ("sim system.toml --seed 0 --observe --junit junit.xml", 1),
     ("sim system.toml --seed 0 --json", 1),
@@ -211,9 +214,8 @@ fn planted_secrets_reach_no_output() {
         write_project(&here, &mut planter);
 
         let mut outputs = Vec::new();
-        for (words, expected) in
-            COMMANDS.into_iter().chain(CAMPAIGN.into_iter().filter(|_| seed == 0))
-        {
+        let campaign = CAMPAIGN.into_iter().filter(|_| seed == 0);
+        for (words, expected) in DRAFTS.into_iter().chain(COMMANDS).chain(campaign) {
             let mut command = Command::new(SPLITBRAIN);
             command.args(words.split(' ')).current_dir(&here);
             let (status, text) =
@@ -295,7 +297,7 @@ fn secrets_that_a_host_program_reads_from_files_reach_no_output() {
     write(&here, "system.toml", system);
 
     let mut all = String::new();
-    for (words, status) in &COMMANDS[1..] {
+    for (words, status) in &COMMANDS {
         all += &check(&here, words, *status, &[]);
     }
     let is_input = |path: &PathBuf| inputs.iter().any(|(name, _)| path.ends_with(name));
