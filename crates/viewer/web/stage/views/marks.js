@@ -108,13 +108,14 @@ export const cross = (sheet, x, y, r = 6) =>
     width: 2.5,
   });
 
-/** A client, 20 pixels high. @type {(sheet: Sheet, x: number, y: number, fill?: string) => void} */
-export function person(sheet, x, y, fill = 'amber') {
-  sheet.disc('front', x, y - 5.5, 4.5, { fill });
-  sheet.disc('front', x - 3, y + 5, 5, { fill });
-  sheet.disc('front', x + 3, y + 5, 5, { fill });
-  sheet.rect('front', x - 3, y, 6, 6, { fill });
-  sheet.rect('front', x - 8, y + 5, 16, 5, { fill });
+/**
+ * A client, around `x` and `y`. At a `scale` of 1, it is 20 pixels high.
+ * @type {(sheet: Sheet, x: number, y: number, fill?: string, scale?: number) => void}
+ */
+export function person(sheet, x, y, fill = 'muted', scale = 1) {
+  sheet.disc('front', x, y - 5.5 * scale, 4.5 * scale, { fill });
+  sheet.rect('front', x - 8 * scale, y, 16 * scale, 10 * scale, { fill, r: 5 * scale });
+  sheet.rect('front', x - 8 * scale, y + 5 * scale, 16 * scale, 5 * scale, { fill });
 }
 
 /** @type {(sheet: Sheet, x: number, y: number, sign: Sign) => void} */
