@@ -1,5 +1,6 @@
 /** Values, tallies and tables on the board: a row for each node, a column for each name or key. */
 import { fitted, textWidth } from './text.js';
+import { STATES } from './vocabulary.js';
 import { visible } from './words.js';
 
 /** The height of a row, and the width of its node's name. */
@@ -49,7 +50,7 @@ export function name(sheet, x, y, node, { isDown, words }) {
 
 /** Marks what has just changed. @type {(sheet: Sheet, x: number, y: number, w: number) => void} */
 const fresh = (sheet, x, y, w) =>
-  sheet.rect('back', x - 4, y - 9, w + 8, 18, { fill: 'band-1', stroke: 'amber', r: 3 });
+  sheet.rect('back', x - 4, y - 9, w + 8, 18, { ...STATES.changed, r: 3 });
 
 /** @type {(shape: any, nodes: number) => number} */
 const widthOf = (shape, nodes) =>

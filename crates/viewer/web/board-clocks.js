@@ -77,9 +77,9 @@ export function clocks({ trace: { events }, flights, flightOf }, columns, width)
           ? byEvent.get(events.cause[flights.send[flightOf[tick.event]]])
           : null;
         if (sent && sent.node !== tick.node && sent.x >= shift) {
-          sheet.lines('lines', [...at(sent), left, middle], { stroke: 'blue', width: 1.5 });
+          sheet.lines('lines', [...at(sent), left, middle], { stroke: 'muted', width: 1.5 });
         }
-        sheet.disc('front', left, middle, isNew ? 6 : 4, { fill: isNew ? 'amber' : 'ink' });
+        sheet.disc('front', left, middle, isNew ? 6 : 4, { fill: isNew ? 'ink' : 'muted' });
         tick.texts.forEach((text, nth) =>
           sheet.label(left, middle + (nth ? 15 : -15), fitted(text, 140, 12, !nth), { bold: !nth }),
         );

@@ -4,6 +4,7 @@
  */
 import { NAME, name, rows } from './board-cells.js';
 import { fitted, textWidth } from './text.js';
+import { STATES, identity } from './vocabulary.js';
 import { visible } from './words.js';
 
 const ROW = 26,
@@ -102,11 +103,10 @@ function draw(sheet, { x, y, size, hasWords }, { first, last }, log, old) {
   const isCommitted = last <= log.committed,
     term = Number(it[0]);
   const was = entry(old, last)?.[0] === it[0] && last <= (old?.committed ?? 0) === isCommitted;
-  if (!was) sheet.rect('front', x + 3, y + 18, w - 6, 3, { fill: 'amber' });
+  if (!was) sheet.rect('front', x + 3, y + 18, w - 6, 3, { fill: 'ink' });
   sheet.rect('bars', x, y, w, 22, {
-    fill: `band-${Math.abs(term + 3) % 4 || 0}`,
-    r: 2,
-    ...(isCommitted ? { stroke: 'ink', width: 1.5 } : { stroke: 'edge', dash: [3, 2] }),
+    ...(isCommitted ? STATES.confirmed : STATES.waiting),
+    fill: identity(term - 1).fill,
   });
   const more = last > first ? `×${last - first + 1}` : hasWords ? visible(String(it[1])) : '';
   const left = textWidth(`${term}`, 12, true) + 3,

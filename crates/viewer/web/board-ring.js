@@ -52,7 +52,7 @@ export function ring({ name, parts }, width) {
       const { me = 0, known = [], target = null } = rings[seeker] ?? {};
       places.forEach((place, node) => {
         const isAsked = known.includes(place),
-          fill = isDown(node) ? 'bad' : isAsked ? 'blue' : 'muted';
+          fill = isDown(node) ? 'bad' : isAsked ? 'plum' : 'muted';
         sheet.lines('lines', [...point(angle(place)), ...point(names[node], RADIUS + 9)], {
           stroke: 'rule',
         });
@@ -69,7 +69,7 @@ export function ring({ name, parts }, width) {
       inner.forEach((at, nth) => {
         const isLast = nth + 1 === known.length;
         sheet.lines('lines', [...from, ...point(angle(known[nth]))], {
-          stroke: 'blue',
+          stroke: 'plum',
           width: isLast ? 2.5 : 1,
         });
         sheet.number(...point(at, RADIUS - 18), nth + 1);
@@ -78,7 +78,7 @@ export function ring({ name, parts }, width) {
       sheet.areas(
         'text',
         [left - 8, top, left, top - 8, left + 8, top, left - 8, top, left, top + 8, left + 8, top],
-        'amber',
+        'ink',
       );
     },
   };

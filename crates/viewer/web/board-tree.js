@@ -114,9 +114,9 @@ export function tree(column, width) {
             [Math.max(x, left - GAP), at(parent ?? block)[1] + 11, left, top + 11],
             edge,
           );
-        if (!old.has(block)) sheet.rect('front', left + 3, top + 18, w - 6, 3, { fill: 'amber' });
-        const fill = settled.has(block) ? 'band-2' : chosen.has(block) ? 'band-0' : 'page';
-        sheet.rect('bars', left, top, w, 22, { fill, r: 3, ...line });
+        if (!old.has(block)) sheet.rect('front', left + 3, top + 18, w - 6, 3, { fill: 'ink' });
+        const fill = settled.has(block) ? 'band-2' : chosen.has(block) ? 'band-1' : 'page';
+        sheet.rect('bars', left, top, w, 22, { fill, ...line });
         sheet.text('text', left + w / 2, top + 11, fitted(words(block.text), w - 4), { anchor: 'middle' });
         const text = builders(
           now.flatMap((it, node) => (it?.head === block.id ? [node + 1] : [])),
@@ -126,7 +126,6 @@ export function tree(column, width) {
         if (text)
           sheet.text('text', left + w / 2, top + 33, words(text), {
             bold: true,
-            fill: 'blue',
             anchor: 'middle',
           });
       }

@@ -5,12 +5,8 @@
 import { fitted, textWidth } from './text.js';
 import { visible } from './words.js';
 
-/** The height of each panel, and its colours: of the bars, of the line, and of the area below. */
-const PANELS = [
-  { height: 92, tones: ['green', 'amber', 'band-1'] },
-  { height: 56, tones: ['blue', 'cyan', 'band-0'] },
-  { height: 48, tones: ['plum', 'edge', 'band-3'] },
-];
+/** The height of each panel. */
+const HEIGHTS = [92, 56, 48];
 /** The width of the scales, the height of a line of text, and that of a legend. */
 const LEFT = 50,
   LINE = 20,
@@ -55,15 +51,16 @@ export function valueAt({ step, phases }, values, ms) {
  */
 
 /**
- * It has room for three panels.
- * @type {(chart: LoadChart, end: number, width: number) =>
+ * It has room for three panels. Each has three `colours`: of its bars, of its line, and of the area
+ * below that.
+ * @type {(chart: LoadChart, colours: string[][], end: number, width: number) =>
  * { height: number, draw: (sheet: Sheet, x: number, y: number, ms: number) => void }}
  */
-export function loadChart(chart, end, width) {
-  const looks = PANELS.slice(0, chart.panels.length),
+export function loadChart(chart, colours, end, width) {
+  const heights = HEIGHTS.slice(0, chart.panels.length),
     above = chart.phases.length ? LINE : 0;
   return {
-    height: looks.reduce((sum, { height }) => sum + height + LEGEND, above + 2 * LINE + 4),
+    height: heights.reduce((sum, height) => sum + height + LEGEND, above + 2 * LINE + 4),
     draw(sheet, left, y, ms) {
       /** @type {Frame['x']} */
       const x = at => left + LEFT + (Math.min(at, end) / end) * (width - LEFT - 2);
@@ -77,9 +74,9 @@ export function loadChart(chart, end, width) {
         });
       }
       y += above;
-      looks.forEach(({ height, tones }, nth) => {
-        legend(frame, chart.panels[nth], y + LEGEND - 12, tones);
-        panel(frame, chart.panels[nth], y + LEGEND, height, tones);
+      heights.forEach((height, nth) => {
+        legend(frame, chart.panels[nth], y + LEGEND - 12, colours[nth]);
+        panel(frame, chart.panels[nth], y + LEGEND, height, colours[nth]);
         y += LEGEND + height;
       });
       axis(frame, y);

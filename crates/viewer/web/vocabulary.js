@@ -4,6 +4,7 @@
  * Blue, green, amber and red each stand for one state. Things that merely differ from each other,
  * such as terms, versions or people, take their colours from a separate set.
  */
+import { LOOKS } from './looks.js';
 
 /** @typedef {Stroke & { fill: string, stroke: string, ink: string }} StateLook */
 
@@ -40,4 +41,31 @@ export function identity(nth) {
   const count = IDENTITIES.length;
 
   return IDENTITIES[((nth % count) + count) % count];
+}
+
+/** The labels that name a state. @type {[RegExp, StateLook][]} */
+const STATE_WORDS = [
+  [/(^|: )alive$/, STATES.plain],
+  [/(^|: )(starting|suspected|prepared|recovering|unknown)$/, STATES.waiting],
+  [/(^|: )committed$/, STATES.confirmed],
+  [/^paused$/, STATES.paused],
+  [/^down$/, STATES.down],
+  [/\b(dead|failed)\b/, STATES.harm],
+];
+
+/** The states of roles, by their colours in the trace viewer. @type {Record<string, StateLook>} */
+const ROLE_STATES = {
+  [LOOKS.roles.follower]: STATES.plain,
+  [LOOKS.roles.leader]: STATES.leader,
+  [LOOKS.roles.candidate]: STATES.waiting,
+};
+
+/**
+ * The state that a role or a label names, such as "primary" or "Cairo: suspected", if any.
+ * @type {(label: string) => StateLook | undefined}
+ */
+export function stateNamed(label) {
+  if (Object.hasOwn(LOOKS.roles, label)) return ROLE_STATES[LOOKS.roles[label]];
+
+  return STATE_WORDS.find(([words]) => words.test(label))?.[1];
 }

@@ -1,8 +1,8 @@
 /** What earlier films of a piece have had. So a move changes no colour and no place. */
+import { identity } from '../vocabulary.js';
 import { firstWord } from './film.js';
 
-export const TONES = ['blue', 'green', 'plum', 'cyan', 'amber'];
-const RINGS = ['edge', 'amber', 'cyan', 'plum'];
+const RINGS = ['amber', 'edge', 'cyan', 'plum'];
 
 export class Memory {
   /** The look of each type of message. @type {Map<string, Sign>} */
@@ -34,7 +34,7 @@ export class Memory {
         label,
         asked
           ? { ...asked, form: asked.form + 1 }
-          : { tone: TONES[nth % 4], form: nth < 4 ? 0 : 2 },
+          : { tone: identity(nth).stroke, form: nth < 4 ? 0 : 2 },
       );
     }
     for (const name of isStepped ? [] : [...states.timer.keys()].map(firstWord)) {

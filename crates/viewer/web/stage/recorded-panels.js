@@ -1,5 +1,6 @@
 /** Draws the state inside a server: a table with its locks, a log, or a connection pool. */
 import { textWidth } from '../text.js';
+import { STATES } from '../vocabulary.js';
 import { person } from './views/marks.js';
 
 /**
@@ -11,7 +12,7 @@ import { person } from './views/marks.js';
 
 const SMALL = { size: 11, fill: 'muted' },
   CENTRED = /** @type {const} */ ({ anchor: 'middle' }),
-  EMPTY = { stroke: 'rule', dash: [3, 3], r: 5 };
+  EMPTY = { stroke: 'rule', dash: [3, 3] };
 /** In a wide table, the space beside each row that says who has locked or written it. */
 const TAG_WIDTH = 142;
 
@@ -60,7 +61,7 @@ function table(sheet, { name, columns, rows }, { x, y, w, colour }) {
       isLocked = row.mode === 'locked',
       height = row.owner && !isWide ? 36 : 22;
     const style = row.owner && !isLocked ? { fill: 'page', dash: [4, 3] } : { fill: band };
-    sheet.rect('bars', x, top, w, height, { ...style, stroke: tone, r: 5 });
+    sheet.rect('bars', x, top, w, height, { ...style, stroke: tone });
     row.cells.forEach((it, nth) => sheet.text('text', lefts[nth], top + 11, it));
     const left = isWide ? x + w - TAG_WIDTH : x + 6,
       middle = top + height - 11;
@@ -89,16 +90,16 @@ function log(sheet, { entries, caption, offset }, { x, y, w }) {
     const entry = entries[nth],
       left = x + nth * pitch,
       middle = left + pitch / 2 - 1;
-    const [fill, stroke] = entry?.isDone ? ['band-2', 'green'] : ['band-1', 'amber'];
-    sheet.rect('bars', left, y + 17, pitch - 2, 28, entry ? { fill, stroke, r: 5 } : EMPTY);
+    const look = entry?.isDone ? STATES.confirmed : STATES.waiting;
+    sheet.rect('bars', left, y + 17, pitch - 3, 28, entry ? look : EMPTY);
     if (!entry) continue;
     sheet.text('text', middle, y + 31, entry.text, { ...CENTRED, bold: true });
     sheet.text('text', middle, y + 54, entry.label, { ...SMALL, ...CENTRED });
   }
   if (offset === undefined) return 62;
   const tip = x + Math.min(w, (offset + 0.5) * pitch);
-  sheet.areas('front', [tip, y + 63, tip - 8, y + 75, tip + 8, y + 75], 'blue');
-  sheet.rect('front', x, y + 74, w, 22, { fill: 'band-0', stroke: 'blue', r: 5 });
+  sheet.areas('front', [tip, y + 63, tip - 8, y + 75, tip + 8, y + 75], 'ink');
+  sheet.rect('front', x, y + 74, w, 22, { fill: 'page', stroke: 'ink', r: 5 });
   sheet.text('text', x + w / 2, y + 85, `committed offset: ${offset}`, CENTRED);
   return 99;
 }

@@ -4,6 +4,7 @@
  */
 import { Sheet, moved } from '../sheet.js';
 import { fitted, wrapped } from '../text.js';
+import { IDENTITIES, STATES } from '../vocabulary.js';
 import { abbreviated, callers, frameAt, origin, paths, shortestWin } from './recorded-graph.js';
 import { describePanel, drawPanel } from './recorded-panels.js';
 import { arrow, cross, person } from './views/marks.js';
@@ -19,8 +20,6 @@ import { arrow, cross, person } from './views/marks.js';
 /** The width on a phone. Larger screens scale the picture up. */
 const WIDTH = 364;
 const [COLUMN_GAP, ROW_GAP, HEADER, CLIENT_HEIGHT, PADDING] = [22, 26, 28, 66, 7];
-const BANDS = ['band-0', 'band-3', 'band-2', 'band-1'],
-  TONES = ['blue', 'plum', 'green', 'amber'];
 
 export class Diagram {
   /** @type {Record<string, Card>} */
@@ -80,8 +79,8 @@ export class Diagram {
 
   /** @type {(lane: string) => { tone: string, band: string }} */
   colour = lane => {
-    const nth = this.callers.indexOf(lane);
-    return { tone: TONES[nth] ?? 'edge', band: BANDS[nth] ?? 'panel' };
+    const { stroke, fill } = IDENTITIES[this.callers.indexOf(lane)] ?? STATES.plain;
+    return { tone: stroke, band: fill };
   };
 
   /** The picture after these moves. @type {(path: Move[]) => Picture} */
@@ -91,7 +90,7 @@ export class Diagram {
       rows = path.flatMap(it => it.rows);
     for (const { name, lanes, x, y, w, h } of this.regions) {
       const isDown = lanes.every(it => state[it].status === 'down'),
-        style = isDown ? { fill: 'bad-band', stroke: 'bad' } : { fill: 'band-2', stroke: 'green' };
+        style = isDown ? STATES.down : { fill: 'page', stroke: 'rule', width: 1.5 };
       sheet.rect('back', x, y, w, h, { ...style, r: 13 });
       const label = isDown ? `${name} is down` : name;
       sheet.text('text', x + w / 2, y + h - 13, label, { bold: true, anchor: 'middle' });
@@ -147,7 +146,8 @@ export class Diagram {
     const { x, y, w, h, panelHeights } = this.cards[name],
       { tone, band } = this.colour(panels ? '' : name),
       fault = status === 'down' ? 'crashed' : status === 'paused' ? 'frozen' : '';
-    const style = fault ? { fill: 'bad-band', stroke: 'bad', dash: [5, 3] } : { fill: band };
+    const stopped = status === 'down' ? STATES.down : STATES.paused;
+    const style = fault ? stopped : { fill: band };
     sheet.rect('back', x, y, w, h, { stroke: tone, ...style, r: 10 });
     if (status === 'down') cross(sheet, x + 16, y + 15, 5);
     else if (/^[A-Z]/.test(name)) person(sheet, x + 16, y + 15, tone);
@@ -156,7 +156,7 @@ export class Diagram {
     }
     sheet.text('text', x + 29, y + 15, name, { size: 13, bold: true });
     if (panels || !this.callers.includes(name)) {
-      const ink = { size: 11, fill: fault ? 'bad' : 'muted', bold: Boolean(fault) };
+      const ink = { size: 11, fill: status === 'down' ? 'bad' : 'muted', bold: Boolean(fault) };
       sheet.text('text', x + w - PADDING, y + 15, fault || product, { ...ink, anchor: 'end' });
     }
     const area = { x: x + PADDING, y: y + HEADER, w: w - 2 * PADDING, colour: this.colour };
@@ -232,7 +232,7 @@ function route(from, to) {
 function link(sheet, from, to, isCut) {
   const points = route(from, to);
   if (isCut) cross(sheet, (points[0] + points[2]) / 2, points[1], 6);
-  else arrow(sheet, points, { stroke: 'green', width: 3 });
+  else arrow(sheet, points, { stroke: 'muted', width: 3 });
 }
 
 /**

@@ -1,11 +1,11 @@
 /** Three workers in a ring. Each chunk has a coloured square for every worker that it includes. */
+import { STATES, identity } from '../../vocabulary.js';
 import { body, flying, isGone, progress } from '../film.js';
 import { apart, arc, arrow, centred, cross, server } from './marks.js';
 
 /** A chunk's number, and the nodes in its sum, such as `n1+n3`. @typedef {string[]} Chunk */
 
-const WORKERS = [0, 1, 2],
-  TONES = ['blue', 'green', 'plum'];
+const WORKERS = [0, 1, 2];
 const CARD_WIDTH = 104,
   CARD_HEIGHT = 104,
   SQUARE = 20;
@@ -43,7 +43,7 @@ function ring({ film, width, args: [table] }) {
         const [x, y] = point((start + end) / 2 + 0.07 * (progress(film, flight, now.time) - 0.5));
         if (isGone(film, flight, now.time)) cross(sheet, x, y);
         else {
-          sheet.rect('bars', x - 44, y - 13, 88, 26, { fill: 'band-1', stroke: 'amber', r: 7 });
+          sheet.rect('bars', x - 44, y - 13, 88, 26, { fill: 'page', stroke: 'ink', r: 13 });
           chunk(sheet, x, y, carried(film, flight) ?? []);
         }
         now.places.push({ x: x - 44, y: y - 13, w: 88, h: 26, flight });
@@ -84,7 +84,7 @@ function held(film, table, node, { event }) {
 /** @type {(sheet: Sheet, film: Film, now: Now, node: number, at: number[], of: Chunk[]) => void} */
 function card(sheet, film, now, node, [x, y], chunks) {
   const [left, top] = [x - CARD_WIDTH / 2, y - CARD_HEIGHT / 2],
-    style = { fill: 'panel', stroke: TONES[node], width: 2, r: 9 };
+    style = { fill: 'panel', stroke: identity(node).stroke, width: 2, r: 9 };
   sheet.rect('back', left, top, CARD_WIDTH, CARD_HEIGHT, style);
   server(sheet, film, node, now, { x: left + 7, y: top + 7, w: CARD_WIDTH - 14, h: 24 });
   chunks.forEach((it, nth) => chunk(sheet, x, top + 47 + nth * (SQUARE + 1), it));
@@ -96,9 +96,10 @@ function chunk(sheet, x, y, [number, sum]) {
   for (const node of WORKERS) {
     const times = sum.split(`n${node + 1}`).length - 1,
       left = x - 20 + node * SQUARE;
-    const style = times ? { fill: times > 1 ? 'bad' : TONES[node] } : { stroke: 'rule' };
-    sheet.rect('front', left, y - 9, SQUARE - 2, SQUARE - 2, { ...style, r: 3 });
+    const filled = times > 1 ? STATES.harm : identity(node);
+    const style = times ? filled : { stroke: 'rule' };
+    sheet.rect('front', left, y - 9, SQUARE - 2, SQUARE - 2, style);
     const label = times > 1 ? `×${times}` : `${node + 1}`;
-    if (times) sheet.text('text', left + 9, y, label, { fill: 'page', anchor: 'middle' });
+    if (times) sheet.text('text', left + 9, y, label, { anchor: 'middle' });
   }
 }

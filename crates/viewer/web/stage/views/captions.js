@@ -2,7 +2,7 @@
 import { fitted, textWidth } from '../../text.js';
 import { isWrong, present } from '../calls.js';
 import { flying, isGone, nameOf } from '../film.js';
-import { person, pill, sign, stack } from './marks.js';
+import { outcomeFill, person, pill, sign, stack } from './marks.js';
 
 const LINE = 24,
   LINES = 2;
@@ -45,7 +45,6 @@ export function people({ film, width }) {
           const left = (width - 26 - textWidth(text, 13) - own) / 2;
           person(sheet, left + 8, y);
           sheet.text('text', left + 21, y, text, { size: 13 });
-          const isOk = call.outcome === 'ok' && call.end <= now.time;
           pill(
             sheet,
             left + 26 + textWidth(text, 13) + own / 2,
@@ -53,7 +52,7 @@ export function people({ film, width }) {
             answer,
             isBad
               ? { fill: 'bad-band', stroke: 'bad', bold: true }
-              : { fill: isOk ? 'band-2' : 'grid', bold: true },
+              : { fill: outcomeFill(call, now.time), bold: true },
           );
         });
     },

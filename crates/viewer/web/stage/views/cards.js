@@ -1,5 +1,6 @@
 /** Nodes side by side, each with what it stores. People stand above them, and wires run below. */
 import { fitted, textWidth, wrapped } from '../../text.js';
+import { STATES, identity } from '../../vocabulary.js';
 import { isWrong, present } from '../calls.js';
 import { flying, linesOf, nameOf, progress } from '../film.js';
 import { traffic } from './captions.js';
@@ -9,6 +10,7 @@ import {
   arrow,
   centred,
   message,
+  outcomeFill,
   person,
   pill,
   server,
@@ -146,18 +148,13 @@ function card(sheet, { film, args }, node, now, { x, y, w, h }, hasRole) {
     const middle = first + nth * LINE,
       isNew = !old.includes(text) && all.includes(text);
     const [, owner = '', count] = /^(.+?): (\d+)$/.exec(text) ?? [];
-    const stroke = isNew ? 'amber' : undefined,
-      size = textWidth(text, 13) < w - 12 ? 13 : 12;
-    sheet.rect('front', x + 3, middle - 9.5, w - 6, 19, {
-      fill: isNew ? 'band-1' : 'panel',
-      stroke,
-      r: 4,
-    });
+    const size = textWidth(text, 13) < w - 12 ? 13 : 12;
+    sheet.rect('front', x + 4, middle - 9.5, w - 8, 19, isNew ? STATES.changed : { fill: 'panel' });
     const hasTally = names.includes(owner);
     if (hasTally) {
-      const fill = ['blue', 'green', 'plum', 'cyan'][names.indexOf(owner) % 4];
+      const fill = identity(names.indexOf(owner)).stroke;
       for (let unit = 0; unit < Math.min(Number(count), (w - 10) / 8 - 1); unit++) {
-        sheet.rect('front', x + 5 + unit * 8, middle + 7, 6, 2.5, { fill });
+        sheet.rect('front', x + 6 + unit * 8, middle + 6, 6, 2.5, { fill });
       }
     }
     sheet.text('text', x + w / 2, middle - (hasTally ? 2 : 1), fitted(text, w - 4, size), {
@@ -185,12 +182,10 @@ function visitor(sheet, film, node, now, x, room) {
   sheet.text('text', x, 31, request, { anchor: 'middle' });
   sheet.text('text', x, 45, fitted(more.join(' '), room), { anchor: 'middle' });
   const low = more.length ? 62 : 50;
-  arrow(sheet, [x, low - 8, x, ABOVE - 3], { stroke: 'amber' });
+  arrow(sheet, [x, low - 8, x, ABOVE - 3], { stroke: 'muted' });
   pill(sheet, x, low, isOver ? call.answer : '', {
     room: room + 4,
     bold: true,
-    ...(isBad
-      ? { fill: 'bad-band', stroke: 'bad' }
-      : { fill: call.outcome === 'ok' ? 'band-2' : 'grid' }),
+    ...(isBad ? STATES.harm : { fill: outcomeFill(call, now.time) }),
   });
 }

@@ -3,21 +3,15 @@
  * The time lesson's own chat and the playground's `chat` view are both drawn with them.
  */
 import { fitted, textWidth } from '../../text.js';
+import { identity } from '../../vocabulary.js';
 import { arrow, through } from './marks.js';
-
-const COLOURS = [
-  ['blue', 'band-0'],
-  ['green', 'band-2'],
-  ['plum', 'band-3'],
-  ['amber', 'band-1'],
-];
 
 /** The heights of a window's title bar, and of each post in it. */
 export const WINDOW_HEADER = 28;
 export const WINDOW_ROW = 33;
 
 /** The line and fill colours of the nth post. @type {(nth: number) => string[]} */
-export const coloursOf = nth => COLOURS[nth % COLOURS.length];
+export const coloursOf = nth => [identity(nth).stroke, identity(nth).fill];
 
 /** @type {(column: number) => number} */
 export const windowWidth = column => Math.min(column - 4, 210);

@@ -4,6 +4,7 @@
  * clock, or `choose` and the request whose event is chosen at first.
  */
 import { fitted, textWidth } from '../../text.js';
+import { identity } from '../../vocabulary.js';
 import { origins } from '../calls.js';
 import { flying, nameOf, progress } from '../film.js';
 import { NARROW, arrow, message, pill, server, through } from './marks.js';
@@ -16,9 +17,10 @@ import { NARROW, arrow, message, pill, server, through } from './marks.js';
  */
 
 const DOTS_MAX = 200;
+const [PAST, FUTURE] = [identity(0), identity(1)];
 const SHADES = [
-  ['past', 'band-0', 'blue'],
-  ['future', 'band-2', 'green'],
+  ['past', PAST.fill, PAST.stroke],
+  ['future', FUTURE.fill, FUTURE.stroke],
   ['concurrent', 'page', 'edge'],
 ];
 
@@ -120,10 +122,11 @@ export function events(setting) {
             y - 13,
             at(last)[0] - left + 4 + (last === chosen ? 0 : 13),
             26,
-            { fill: 'band-0', r: 13 },
+            { fill: PAST.fill, r: 13 },
           );
         const start = first ? Math.max(left, at(first)[0] - (first === chosen ? 0 : 13)) : width;
-        sheet.rect('back', start, y - 13, width - start, 26, { fill: 'band-2', r: first ? 13 : 0 });
+        const future = { fill: FUTURE.fill, r: first ? 13 : 0 };
+        sheet.rect('back', start, y - 13, width - start, 26, future);
         sheet.lines('back', [left - 4, y, width, y], { stroke: 'edge', width: 1.5 });
       }
       for (const dot of begun.filter(it => at(it)[0] - it.half >= left - 6))
@@ -161,18 +164,18 @@ function draw(sheet, film, dot, { now, at, shade, isChosen, begun }) {
     const [x0, y0] = isInWay ? [middle[0] + 44, middle[1] - 6] : middle,
       part = 1 - 8 / Math.hypot(x - x0, y - y0);
     const end = [x0 + (x - x0) * part, y0 + (y - y0) * part];
-    arrow(sheet, through([start, [x0, y0], end]), { stroke: 'plum', width: 1.5 });
+    arrow(sheet, through([start, [x0, y0], end]), { stroke: 'muted', width: 1.5 });
   }
   const isApart = shade === SHADES[2];
   sheet.disc('front', x, y, isChosen ? 9 : dot.flight ? 5.5 : 7, {
-    fill: isChosen ? 'amber' : isApart ? 'page' : (shade?.[2] ?? 'ink'),
+    fill: isChosen ? 'ink' : isApart ? 'page' : (shade?.[2] ?? 'ink'),
     stroke: isApart || isChosen ? 'ink' : 'page',
     width: 1.5,
   });
   pill(sheet, x, y - 23, dot.title, {
     bold: !dot.flight,
     room: 2 * dot.half + 4,
-    fill: isChosen ? 'band-1' : 'page',
+    stroke: isChosen ? 'ink' : undefined,
   });
   dot.clocks.forEach((text, nth) =>
     pill(sheet, x, y + 23 + nth * 17, text, { bold: true, room: 2 * dot.half + 4 }),

@@ -3,15 +3,17 @@
  * ring shapes, in which a node lists its points, and the hashes of the keys that it stores. With
  * `scale`, each quarter of a turn has a label.
  */
+import { IDENTITIES } from '../../vocabulary.js';
 import { plural } from '../../words.js';
 import { eventAt, nameOf } from '../film.js';
-import { TONES } from '../memory.js';
 import { people } from './captions.js';
 import { NARROW, arc, centred, pill, server, stack } from './marks.js';
 
 const TURN = 65536,
   R = 112,
   ROW = 34;
+/** Neighbouring arcs have no labels, so a fifth server must not repeat a colour. */
+const TONES = [...IDENTITIES.map(({ stroke }) => stroke), 'edge'];
 const QUARTERS = [0, 0.25, 0.5, 0.75];
 /** The share of a turn on each side of a point that its server's name may cover. */
 const LABEL = 0.06;
@@ -85,11 +87,13 @@ function drawing({ film, width, args: [pointName, keyName, option] }) {
         level = nth && at - keys[nth - 1][0] < 0.024 ? (level + 1) % 3 : 0;
         const place = point(at, R - 20 - level * 13),
           hasMoved = before.has(at) && before.get(at) !== node;
-        sheet.disc('front', ...place, 5, { fill: tone(node) });
-        if (hasMoved) sheet.disc('front', ...place, 8, { stroke: 'ink', width: 1.5 });
+        const [x, y] = place;
+        sheet.rect('front', x - 4, y - 4, 8, 8, { fill: tone(node) });
+        if (hasMoved) sheet.rect('front', x - 6.5, y - 6.5, 13, 13, { stroke: 'ink', width: 1.5 });
         return hasMoved;
       });
-      const lines = ['each dot is a key', moved.length ? `${moved.length} of ${keys.length} moved` : ''];
+      const change = moved.length ? `${moved.length} of ${keys.length} moved` : '';
+      const lines = ['squares are keys', change];
       lines.forEach((text, nth) =>
         sheet.text('text', centre.x, centre.y - 8 + nth * 18, text, {
           anchor: 'middle',

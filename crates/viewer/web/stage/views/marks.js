@@ -1,8 +1,9 @@
 /** The marks of which all drawings are made: people, nodes, arrows, labels, and a partition. */
-import { LOOKS } from '../../looks.js';
 import { Sheet, moved } from '../../sheet.js';
 import { fitted, textWidth } from '../../text.js';
+import { STATES, stateNamed } from '../../vocabulary.js';
 import { cuts, isGone, nameOf, status } from '../film.js';
+import { cornerOf } from './things.js';
 
 /** Below this width, a drawing is made for a phone. */
 export const NARROW = 520;
@@ -118,13 +119,16 @@ export function person(sheet, x, y, fill = 'muted', scale = 1) {
   sheet.rect('front', x - 8 * scale, y + 5 * scale, 16 * scale, 5 * scale, { fill });
 }
 
-/** @type {(sheet: Sheet, x: number, y: number, sign: Sign) => void} */
+/**
+ * A message's dot. Responses are hollow, later types have a ring, and a lie is a warning triangle.
+ * @type {(sheet: Sheet, x: number, y: number, sign: Sign) => void}
+ */
 export function sign(sheet, x, y, { tone, form }) {
   const style =
     form % 2 ? { fill: 'page', stroke: tone, width: 2.5 } : { fill: tone, stroke: 'page' };
   if (form < 0) sheet.areas('text', [x - 9, y + 7, x + 9, y + 7, x, y - 10], tone);
-  else if (form < 2) sheet.disc('text', x, y, form ? 5.5 : 7, style);
-  else sheet.rect('text', x - 6, y - 6, 12, 12, style);
+  else sheet.disc('text', x, y, form % 2 ? 5.5 : 7, style);
+  if (form > 1) sheet.disc('text', x, y, 9, { stroke: tone, width: 1.5 });
 }
 
 /**
@@ -135,6 +139,16 @@ export function message(sheet, { film, memory }, now, flight, [x, y]) {
   if (isGone(film, flight, now.time)) cross(sheet, x, y);
   else sign(sheet, x, y, memory.sign(flight));
   now.places.push({ x: x - 12, y: y - 12, w: 24, h: 24, flight });
+}
+
+/**
+ * The colour behind a response. A refusal or a timeout does no harm by itself, so it is grey.
+ * @type {(call: Call, time: number) => string}
+ */
+export function outcomeFill({ end, outcome }, time) {
+  if (end > time) return STATES.waiting.fill;
+
+  return outcome === 'ok' ? STATES.confirmed.fill : 'grid';
 }
 
 /** A partition: a tear from one point to another. @type {(sheet: Sheet, ends: number[]) => void} */
@@ -191,21 +205,14 @@ export function lookOf(
   /** @type {Now} */ now,
 ) {
   const { isDown, isPaused, isLying, skew, role } = status(film, node, now.event);
-  const band = Object.hasOwn(LOOKS.roles, role) ? LOOKS.roles[role] : 'panel';
-  const isStill = isDown || isPaused,
-    leads = band === LOOKS.roles.leader && !isStill;
+  const isStill = isDown || isPaused;
+  const { ink, ...style } = stateOf({ isDown, isPaused, isLying, role });
   const name = nameOf(film, node);
   const clock = skew && `${skew > 0 ? '+' : '−'}${Math.abs(skew / 1e6)}ms`;
   return {
     name,
-    style: isStill
-      ? { fill: 'grid', stroke: isDown ? 'bad' : 'edge', width: 2, dash: [4, 3] }
-      : {
-          fill: leads ? 'blue' : isLying ? 'bad-band' : band,
-          stroke: isLying ? 'bad' : leads ? 'blue' : 'edge',
-          width: isLying ? 3 : 1.5,
-        },
-    ink: isStill ? 'muted' : leads ? 'page' : 'ink',
+    style,
+    ink,
     word: isDown
       ? 'down'
       : isPaused
@@ -216,10 +223,39 @@ export function lookOf(
     wordInk: isDown || isLying ? 'bad' : 'muted',
     isStill,
     halo: now.chosen.includes(node)
-      ? { fill: 'band-0', stroke: 'blue', width: 2 }
-      : now.named.has(name) && { fill: 'band-1' },
+      ? { fill: 'grid', stroke: 'ink', width: 2 }
+      : now.named.has(name) && { fill: 'rule' },
   };
 }
+
+/**
+ * @type {(status: { isDown: boolean, isPaused: boolean, isLying: boolean, role: string }) =>
+ * import('../../vocabulary.js').StateLook}
+ */
+function stateOf({ isDown, isPaused, isLying, role }) {
+  if (isDown) return STATES.down;
+  if (isPaused) return STATES.paused;
+
+  const usual = stateNamed(role) ?? STATES.plain;
+  if (!isLying) return usual;
+
+  // A leader that lies is still the leader.
+  return { ...(usual === STATES.leader ? usual : STATES.harm), stroke: 'bad', width: 3 };
+}
+
+/**
+ * The box of a node, without its name.
+ * @type {(sheet: Sheet, box: Place, look: ReturnType<typeof lookOf>) => void}
+ */
+export function serverBox(sheet, { x, y, w, h }, { style, halo }) {
+  const r = cornerOf({ w, h });
+
+  if (halo) sheet.rect('back', x - 4, y - 4, w + 8, h + 8, { ...halo, r: r + 4 });
+  sheet.rect('front', x, y, w, h, { ...style, r });
+}
+
+/** The square around a point. @type {(place: Target) => Place} */
+export const squareAt = ({ x, y, r }) => ({ x: x - r, y: y - r, w: 2 * r, h: 2 * r });
 
 /**
  * A node as a box with its name, which the reader can choose.
@@ -229,8 +265,7 @@ export function lookOf(
 export function server(sheet, film, node, now, { x, y, w, h }) {
   const look = lookOf(film, node, now),
     bold = textWidth(look.name, 12, true) <= w - 2;
-  if (look.halo) sheet.rect('back', x - 4, y - 4, w + 8, h + 8, { ...look.halo, r: 10 });
-  sheet.rect('front', x, y, w, h, { ...look.style, r: 6 });
+  serverBox(sheet, { x, y, w, h }, look);
   const size = textWidth(look.name, 14, true) <= w - 8 ? 14 : 12;
   sheet.text('front', x + w / 2, y + h / 2, fitted(look.name, w, size, bold), {
     fill: look.ink,

@@ -3,6 +3,7 @@
  * an instant, which the reader can drag, and below them runs the one copy that these instants make.
  */
 import { fitted, textWidth } from '../../text.js';
+import { STATES, identity } from '../../vocabulary.js';
 import { isWrong } from '../calls.js';
 import { nameOf } from '../film.js';
 import { access, held, placed } from './instants.js';
@@ -41,7 +42,7 @@ export function operations({ film, width, memory }) {
         pill(sheet, 21, row * ROW + 49, name, {
           room: LEFT + 4,
           within: width,
-          fill: now.named.has(name) ? 'band-1' : 'page',
+          fill: now.named.has(name) ? 'grid' : 'page',
         });
         sheet.lines('back', [LEFT, row * ROW + 48, width, row * ROW + 48], {
           stroke: 'grid',
@@ -112,14 +113,8 @@ function bar(sheet, film, { call, left, right, lines }, { time }, y, tip) {
   const isOver = call.end <= time,
     isBad = isWrong(film, call, time),
     middle = (left + right) / 2;
-  const isSure = isOver && call.outcome !== 'unknown';
-  sheet.rect('bars', left, y - 8, Math.max(6, Math.min(right, tip) - left), 16, {
-    fill: isBad ? 'bad-band' : /^(read|get|poll)/.test(call.asked) ? 'band-2' : 'band-0',
-    r: 4,
-    stroke: isBad ? 'bad' : 'edge',
-    width: isBad ? 2 : 1,
-    dash: isSure ? [] : [4, 3],
-  });
+  const look = isBad ? STATES.harm : lookOfCall(call, isOver);
+  sheet.rect('bars', left, y - 8, Math.max(6, Math.min(right, tip) - left), 16, { ...look, r: 4 });
   lines.slice(0, isOver ? 2 : 1).forEach((text, nth) => {
     const style = { bold: nth > 0, fill: isBad ? 'bad' : 'ink' };
     sheet.rect('text', middle - textWidth(text) / 2, y - 39 + nth * 14, textWidth(text), 14, {
@@ -127,6 +122,13 @@ function bar(sheet, film, { call, left, right, lines }, { time }, y, tip) {
     });
     sheet.text('text', middle, y - 32 + nth * 14, text, { ...style, anchor: 'middle' });
   });
+}
+
+/** @type {(call: Call, isOver: boolean) => Stroke & { fill: string }} */
+function lookOfCall({ outcome }, isOver) {
+  if (!isOver || outcome === 'unknown') return STATES.waiting;
+
+  return outcome === 'ok' ? STATES.confirmed : STATES.plain;
 }
 
 /**
@@ -153,13 +155,10 @@ function copy(sheet, { film: { lesson }, now, width, y, top, tip }, bars) {
   sheet.rect('back', LEFT, top, width - LEFT - 2, 26, { fill: 'panel', r: 4 });
   writes.forEach(([it, x], nth) => {
     const end = writes[nth + 1]?.[1] ?? Math.min(width - 2, tip);
-    sheet.rect('bars', x, top, end - x, 26, {
-      fill: `band-${[1, 3][nth % 2]}`,
-      stroke: 'edge',
-      r: 4,
-    });
+    const look = identity(nth);
+    sheet.rect('bars', x, top, end - x, 26, look);
     pill(sheet, (x + end) / 2, top + 13, said(it.value), {
-      fill: `band-${[1, 3][nth % 2]}`,
+      fill: look.fill,
       bold: true,
       room: end - x,
     });
@@ -167,7 +166,7 @@ function copy(sheet, { film: { lesson }, now, width, y, top, tip }, bars) {
   let complaint = '';
   shown.forEach(([it, x], nth) => {
     const isRight = (values[nth]?.value ?? '') === it.value,
-      tone = !isRight ? 'bad' : it.isRead ? 'green' : 'blue';
+      tone = isRight ? 'ink' : 'bad';
     if (!isRight)
       complaint ||= `✗ one copy would tell ${it.call.who} ${said(values[nth]?.value)}, not ${said(it.value)}`;
     sheet.lines('lines', [x, y(it.call), x, top], { stroke: tone, dash: [3, 3] });

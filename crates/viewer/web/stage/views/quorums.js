@@ -6,6 +6,7 @@
  *        last round, and a read with its first.
  */
 import { fitted, textWidth } from '../../text.js';
+import { STATES, identity } from '../../vocabulary.js';
 import { isWrong, origins } from '../calls.js';
 import { linesOf, nameOf } from '../film.js';
 import { traffic } from './captions.js';
@@ -117,7 +118,7 @@ function outlines({ film, width, args, memory }) {
       order.forEach((node, nth) => {
         const box = { x: x(node) - w / 2, y: TOP, w, h: BOX };
         sheet.rect('bars', box.x, TOP, w, BOX, {
-          fill: both.includes(node) ? 'band-1' : 'page',
+          fill: both.includes(node) ? STATES.confirmed.fill : 'page',
           stroke: 'rule',
           r: 6,
         });
@@ -149,7 +150,7 @@ function outlines({ film, width, args, memory }) {
       pill(sheet, width / 2, 2 * TOP + BOX + 12, text, {
         bold: true,
         within: width,
-        ...(both.length ? { fill: 'band-1' } : { fill: 'bad-band', stroke: 'bad' }),
+        ...(both.length ? STATES.confirmed : STATES.harm),
       });
     },
   };
@@ -162,14 +163,14 @@ function outlines({ film, width, args, memory }) {
  */
 function outline(sheet, { film, width, now, side, x, half, order }, { call, isRead }, members) {
   const isOver = call.end <= now.time,
-    stroke = side ? 'green' : 'blue';
+    { stroke, fill } = identity(side);
   const [top, height] = [side ? TOP - 6 : TOP - 34, BOX + 40],
     edge = side ? top + height : top;
   const starts = members.filter(node => !members.includes(order[order.indexOf(node) - 1]));
   const ends = members.filter(node => !members.includes(order[order.indexOf(node) + 1]));
   starts.forEach((node, nth) => {
     const [left, w] = [x(node) - half, x(ends[nth]) - x(node) + 2 * half];
-    sheet.rect('back', left, top, w, height, { fill: side ? 'band-2' : 'band-0', r: 14 });
+    sheet.rect('back', left, top, w, height, { fill, r: 14 });
     sheet.rect('lines', left, top, w, height, {
       stroke,
       width: 2.5,
@@ -188,7 +189,7 @@ function outline(sheet, { film, width, now, side, x, half, order }, { call, isRe
       middle,
       edge + (side ? -17 : 17),
       isOver && call.outcome !== 'unknown' ? `${kind} quorum` : `${kind}, unfinished`,
-      { fill: side ? 'band-2' : 'band-0', bold: true, within: width },
+      { fill, bold: true, within: width },
     );
   }
   const isBad = isWrong(film, call, now.time);
@@ -201,7 +202,7 @@ function outline(sheet, { film, width, now, side, x, half, order }, { call, isRe
   const own = textWidth(text, 13, isBad) + 30,
     left = Math.min(Math.max(0, middle - own / 2), width - own);
   const y = edge + (side ? 17 : -17);
-  person(sheet, left + 9, y - 1);
+  person(sheet, left + 9, y - 1, stroke);
   pill(sheet, left + 11 + own / 2, y, text, {
     size: 13,
     ...(isBad && { fill: 'bad-band', stroke: 'bad', bold: true }),

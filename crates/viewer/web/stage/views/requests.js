@@ -29,7 +29,7 @@ export function traffic(sheet, chart, width, ms) {
   for (const offset of [-17, 0, 17]) person(sheet, middle + offset, 11);
   chart.panels[0].series.slice(0, 2).forEach(({ values }, nth) => {
     const isResponse = nth === 1,
-      [side, fill, verb] = isResponse ? [1, 'green', 'served'] : [-1, 'amber', 'sent'];
+      [side, fill, verb] = isResponse ? [1, 'green', 'served'] : [-1, 'muted', 'sent'];
     /** @type {(progress: number) => number} */
     const y = progress => TOP + 2 + (isResponse ? 1 - progress : progress) * (LANE - 6);
     const label = `${brief((valueAt(chart, values, ms) ?? 0) / 1000)}/s ${verb}`;

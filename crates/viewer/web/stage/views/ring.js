@@ -1,9 +1,21 @@
 /** Nodes in a circle, with their links: for runs in which it matters who talks to whom. */
 import { EPOCHS, board } from '../../board.js';
 import { fitted, textWidth } from '../../text.js';
+import { STATES } from '../../vocabulary.js';
 import { firstWord, flying, linesOf, progress, status, timers } from '../film.js';
 import { captioned } from './captions.js';
-import { apart, arc, lookOf, message, pill, shifted, stack, tear } from './marks.js';
+import {
+  apart,
+  lookOf,
+  message,
+  pill,
+  serverBox,
+  shifted,
+  squareAt,
+  stack,
+  tear,
+} from './marks.js';
+import { timerAround } from './things.js';
 
 /** From this width on, the board stands beside the ring, which then has the second width. */
 const WIDE = 660,
@@ -77,11 +89,12 @@ function circle(setting) {
         }),
       );
       all.forEach((place, node) => {
-        const { word, isStill } = disc(sheet, film, node, now, place),
+        const { word, isStill } = tile(sheet, film, node, now, place),
           down = place.y < height / 2 - 20 ? -1 : 1;
         clocks(sheet, setting, node, now, place);
         const old = linesOf(film, node, now.since, args).join(', ');
         const values = isStill ? '' : linesOf(film, node, now.event, args).join(', ');
+        const valueLook = old === values ? { fill: 'panel' } : STATES.changed;
         const lines = count > 7 ? [] : [word, values].filter(Boolean);
         lines.forEach((text, nth) =>
           pill(
@@ -91,7 +104,7 @@ function circle(setting) {
             text,
             text === word
               ? { ink: 'muted', within: width }
-              : { fill: old === values ? 'panel' : 'band-1', room: 136, within: width },
+              : { ...valueLook, room: 136, within: width },
           ),
         );
       });
@@ -178,23 +191,20 @@ function clocks(sheet, { film, memory }, node, { time }, place) {
     .filter(([name]) => left.has(name))
     .slice(0, 2)
     .forEach(([name, stroke], nth) =>
-      sheet.lines('bars', arc({ ...place, r: place.r + 4 + nth * 4 }, 0, left.get(name) ?? 0), {
-        stroke,
-        width: 2.5,
-      }),
+      timerAround(sheet, squareAt(place), 4 + nth * 4, left.get(name) ?? 0, { stroke, width: 2.5 }),
     );
 }
 
 /**
- * A node as a circle, which the reader can choose. A small one has only its number.
+ * A node as a square, which the reader can choose. A small one has only its number.
  * @type {(sheet: Sheet, film: Film, node: number, now: Now, place: Target) =>
  * ReturnType<typeof lookOf>}
  */
-export function disc(sheet, film, node, now, { x, y, r }) {
+export function tile(sheet, film, node, now, { x, y, r }) {
   const look = lookOf(film, node, now),
     { part } = status(film, node, now.event);
-  if (look.halo) sheet.disc('back', x, y, r + (r < 20 ? 4 : 10), look.halo);
-  sheet.disc('front', x, y, r, look.style);
+  const box = squareAt({ x, y, r });
+  serverBox(sheet, box, look);
   const fits = textWidth(look.name, 12, true) <= 2 * r;
   const text = fits
     ? look.name
@@ -202,6 +212,6 @@ export function disc(sheet, film, node, now, { x, y, r }) {
       ? `${part.nodes.indexOf(node) + 1}`
       : fitted(look.name, 2 * r);
   sheet.text('front', x, y, text, { fill: look.ink, bold: fits, anchor: 'middle' });
-  now.places.push({ x: x - r, y: y - r, w: 2 * r, h: 2 * r, node });
+  now.places.push({ ...box, node });
   return look;
 }

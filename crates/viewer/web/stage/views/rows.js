@@ -4,9 +4,11 @@
  * it names the voters, leaves out the terms, and gives the spare room to the messages.
  */
 import { fitted, textWidth } from '../../text.js';
+import { STATES } from '../../vocabulary.js';
 import { firstWord, flying, linesOf, progress, timers } from '../film.js';
 import { captioned } from './captions.js';
 import { NARROW, apart, centred, message, pill, scissors, server, sides, tear } from './marks.js';
+import { logEntry } from './things.js';
 
 /** @typedef {Extract<NodeShape, { kind: 'log' }>} Log */
 /**
@@ -149,7 +151,7 @@ function columns({ film, width, memory }, log, left) {
     Math.max(1, ...logs.map(it => it.first + it.entries.length - 1)),
   );
   const words = new Set(logs.flatMap(it => it.entries.map(entry => wordsOf(film, entry))));
-  const wanted = Math.max(60, ...[...words].map(it => textWidth(it) + 14)),
+  const wanted = Math.max(60, ...[...words].map(it => textWidth(it, 12, true) + 14)),
     room = width - left - 2;
   const size = Math.max(26, Math.min(Math.max(wanted, width < NARROW ? 0 : 96), room / most));
   return { left, first: 1, count: Math.floor(room / size + 0.01), size };
@@ -177,26 +179,12 @@ function entries(sheet, film, log, { left, first, count, size }, y, epoch) {
       pill(sheet, (left + x + size) / 2, y, 'snapshot', { fill: 'grid', room: x + size - left });
     }
     if (!entry) continue;
-    const term = Number(entry[0]),
-      words = fitted(wordsOf(film, entry), size - 4);
-    sheet.rect('bars', x, y - 17, size - 3, 36, {
-      fill: `band-${Math.abs(term + 3) % 4 || 0}`,
-      r: 4,
-      ...(index <= log.committed
-        ? { stroke: 'ink', width: 2.5 }
-        : { stroke: 'edge', dash: [4, 3] }),
-    });
-    const middle = x + size / 2 - 1.5,
-      whole = `${epoch} ${term}`;
-    if (!epoch) {
-      sheet.text('text', middle, y + 1, words, { bold: true, anchor: 'middle' });
-      continue;
-    }
-    sheet.text('text', middle, y + (words ? -7 : 1), size > 54 ? whole : `${term}`, {
-      bold: true,
-      anchor: 'middle',
-    });
-    sheet.text('text', middle, y + 9, words, { anchor: 'middle' });
+    const stored = {
+      text: wordsOf(film, entry),
+      term: Number(entry[0]),
+      isCommitted: index <= log.committed,
+    };
+    logEntry(sheet, { x, y: y - 19, w: size - 4, h: 38 }, stored, epoch, 12);
   }
 }
 
@@ -235,9 +223,9 @@ function scale(sheet, { left, first, count, size }, width, y, epoch) {
   }
   const hasNumber = size <= 54 && width >= NARROW,
     x = width / 2 - (hasNumber ? 180 : 112);
-  sheet.rect('bars', x - 52, y - 6, 16, 12, { stroke: 'ink', width: 2.5, r: 2 });
+  sheet.rect('bars', x - 52, y - 6, 16, 12, STATES.confirmed);
   sheet.text('text', x - 32, y, 'known to be committed', { fill: 'muted' });
-  sheet.rect('bars', x + 120, y - 6, 16, 12, { stroke: 'edge', dash: [4, 3], r: 2 });
+  sheet.rect('bars', x + 120, y - 6, 16, 12, STATES.waiting);
   sheet.text('text', x + 140, y, `stored only${hasNumber ? `; the number is the ${epoch}` : ''}`, {
     fill: 'muted',
   });

@@ -7,6 +7,7 @@
  */
 import { textWidth } from '../../text.js';
 import { DELIVER, START, TIMER_FIRE } from '../../trace.js';
+import { STATES, stateNamed } from '../../vocabulary.js';
 import { eventAt, linesOf, nameOf, status } from '../film.js';
 
 /** How many rows back a message looks for its equals. */
@@ -15,10 +16,11 @@ const REACH = 4;
 const ITEMS_MAX = 3000;
 const CRASH_NOTE = 'crashes';
 
+/** @typedef {{ fill: string, stroke: string, ink: string }} Look */
 /**
  * An arrow, or a note if it has no `to`. Lanes are names. `row` and `lands` are the rows in which
  * it begins and ends.
- * @typedef {{ event: number, at: number, from: string, to?: string, text: string, fill?: string,
+ * @typedef {{ event: number, at: number, from: string, to?: string, text: string, look?: Look,
  * flight?: Flight, call?: Call, isAnswer?: boolean, isLost?: boolean, row: number, lands: number,
  * repeats: number[] }} Line
  */
@@ -51,7 +53,7 @@ export function lines(film, shapes) {
     add(call.first, call.who, call.request, { to: node, call, isLost });
     if (call.last < 0) continue;
     if (call.isAnswered) add(call.last, node, call.answer, { to: call.who, call, isAnswer: true });
-    else add(call.last, call.who, call.answer, { fill: 'grid', call });
+    else add(call.last, call.who, call.answer, { look: STATES.plain, call });
   }
   const seen = new Set();
   for (const flight of film.flights.filter(({ first }) => first > start)) {
@@ -63,8 +65,8 @@ export function lines(film, shapes) {
   }
   for (let node = 0; node < film.states.nodes; node++) {
     const own = shapes.map(name => name.replace(new RegExp(`@n${node + 1}$`), ''));
-    for (const [event, text, fill] of notes(film, node, own, start)) {
-      add(event, nameOf(film, node), text, event > start + 0.5 ? { fill } : { fill, at: 0 });
+    for (const [event, text, look] of notes(film, node, own, start)) {
+      add(event, nameOf(film, node), text, event > start + 0.5 ? { look } : { look, at: 0 });
     }
   }
   return all.sort((a, b) => a.event - b.event).slice(-ITEMS_MAX);
@@ -72,7 +74,7 @@ export function lines(film, shapes) {
 
 /**
  * What happens to a node, and what it stores. A change stands before the messages of its handler.
- * @type {(film: Film, node: number, shapes: string[], start: number) => [number, string, string][]}
+ * @type {(film: Film, node: number, shapes: string[], start: number) => [number, string, Look][]}
  */
 function notes(film, node, shapes, start) {
   const {
@@ -90,15 +92,17 @@ function notes(film, node, shapes, start) {
     !(events.cause[event] >= 0 && events.cause[event] < event)
       ? event
       : events.cause[event];
-  /** @type {[number, string, string][]} */
+  /** @type {[number, string, Look][]} */
   const all = [];
   for (const { begin, end, isPause } of gaps[node]) {
-    all.push([Math.max(begin, start), isPause ? 'pauses' : CRASH_NOTE, 'bad-band']);
-    if (end < events.count) all.push([end, isPause ? 'wakes up' : 'restarts', 'grid']);
+    const look = isPause ? STATES.paused : STATES.down;
+    all.push([Math.max(begin, start), isPause ? 'pauses' : CRASH_NOTE, { ...look, ink: 'ink' }]);
+    if (end < events.count) all.push([end, isPause ? 'wakes up' : 'restarts', STATES.plain]);
   }
   for (const { begin, end, name } of shapes.includes('role') ? roles[node] : []) {
     const text = lesson.say(`role: ${name}`) ?? lesson.words(name);
-    if (end > start) all.push([Math.max(handler(begin), start) + 0.25, text, 'band-0']);
+    const look = stateNamed(name) ?? stateNamed(text) ?? STATES.changed;
+    if (end > start) all.push([Math.max(handler(begin), start) + 0.25, text, look]);
   }
   const changes = shapes.flatMap(name => states.shape.get(name)?.[node].events ?? []);
   let known = /** @type {string[]} */ ([]);
@@ -106,7 +110,8 @@ function notes(film, node, shapes, start) {
     const shown = linesOf(film, node, event, shapes),
       fresh = shown.filter(it => !known.includes(it));
     const at = event === start ? start : Math.max(start + 1, handler(event));
-    all.push([at + 0.5, fresh.join(', '), 'band-2']);
+    const text = fresh.join(', ');
+    all.push([at + 0.5, text, stateNamed(text) ?? STATES.changed]);
     known = shown;
   }
   return all.filter(([event]) => event >= start);

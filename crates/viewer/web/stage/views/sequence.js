@@ -125,7 +125,7 @@ function lane({ sheet, setting: { film }, now, x, y, all }, name, node, room, bo
   if (node < 0) {
     person(sheet, middle, 12);
     pill(sheet, middle, 33, name, {
-      fill: now.named.has(name) ? 'band-1' : 'page',
+      fill: now.named.has(name) ? 'grid' : 'page',
       room: room + 8,
     });
     return;
@@ -177,13 +177,8 @@ function draw(page, row, nth) {
     ? line.event === line.call.last && isWrong(film, line.call, now.time)
     : line.flight?.isLie;
   if (!line.to) {
-    for (const { from, text, fill } of begun) {
-      pill(sheet, x(from), y(row.top + 12), text, {
-        fill,
-        stroke: 'edge',
-        bold: true,
-        within: width,
-      });
+    for (const { from, text, look } of begun) {
+      pill(sheet, x(from), y(row.top + 12), text, { ...look, bold: true, within: width });
     }
     return;
   }
@@ -220,7 +215,7 @@ function way({ sheet, setting: { film, memory }, now, x, y, all }, row, line) {
   const descent = line.lands > line.row ? most : 1;
   const tip = [x(from) + (x(to) - x(from)) * part, y(start + ((goal - start) * part) / descent)];
   const style = {
-    stroke: flight ? memory.sign(flight).tone : 'amber',
+    stroke: flight ? memory.sign(flight).tone : 'muted',
     dash: isAnswer ? [6, 3] : [],
   };
   if (isLost && isOver) {

@@ -3,6 +3,7 @@
  * them. A trace has no word counts, so the script supplies a sample for each map task.
  */
 import { fitted } from '../../text.js';
+import { identity } from '../../vocabulary.js';
 import { body, flying, nameOf, progress } from '../film.js';
 import { listed } from '../lesson.js';
 import { people } from './captions.js';
@@ -16,10 +17,7 @@ import { arrow, centred, message, pill, server, stack } from './marks.js';
  */
 
 /** The colours of the two reduce tasks, and of the words that belong to them. */
-const COLOURS = [
-  { fill: 'band-0', stroke: 'blue' },
-  { fill: 'band-3', stroke: 'plum' },
-];
+const COLOURS = [identity(0), identity(1)];
 const WORKERS_TOP = 50,
   MAPS_TOP = 84,
   MAP_HEIGHT = 66,

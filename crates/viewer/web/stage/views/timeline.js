@@ -4,23 +4,24 @@
  * keys of a table on one node (`pods@n1`).
  */
 import { fitted, textWidth } from '../../text.js';
+import { identity, stateNamed } from '../../vocabulary.js';
 import { clock } from '../../words.js';
 import { isWrong } from '../calls.js';
 import { during, eventAt, linesOf, nameOf, status } from '../film.js';
-import { NARROW, person, pill, server, tear } from './marks.js';
+import { NARROW, outcomeFill, person, pill, server, tear } from './marks.js';
 
 /**
  * @typedef {{ title: string, node?: number, spans: { from: number, to: number, text: string }[] }}
  * Band
  */
+/** @typedef {Stroke & { fill: string, ink?: string }} Look */
 
 const ROW = 34,
   ASKED = 64,
   BANDS_MAX = 12;
 /** What is true now reaches so far beyond the present, so that a new span can be seen. */
 const ONWARD = 20;
-/** @type {Record<string, string>} */
-const FILLS = { down: 'grid', paused: 'grid', unknown: 'grid' };
+const LEGEND_MAX = 6;
 
 /** @type {(setting: Setting) => Drawing} */
 export function timeline({ film, width, args, memory }) {
@@ -37,15 +38,10 @@ export function timeline({ film, width, args, memory }) {
     ((Math.min(Math.max(time, film.begin), end) - film.begin) / (end - film.begin)) *
       (width - left - 4 - ONWARD);
   const kinds = [...new Set(all.flatMap(({ spans }) => spans.map(it => kindOf(it.text))))];
-  /** @type {(text: string) => string} */
-  const fill = text =>
-    FILLS[text] ??
-    (/\b(dead|failed)\b/.test(text)
-      ? 'bad-band'
-      : `band-${[2, 1, 0, 3][kinds.indexOf(kindOf(text)) % 4]}`);
+  const looks = looksOf(kinds);
   const top = memory.first('asked', calls.length) ? ASKED : 6,
     bottom = top + all.length * ROW;
-  const entries = legend(kinds.slice(0, 6), width);
+  const entries = legend(looks, width);
   return {
     height: bottom + 26 + (entries.at(-1)?.y ?? 0) + 20,
     draw(sheet, now) {
@@ -58,19 +54,17 @@ export function timeline({ film, width, args, memory }) {
         for (const { from, to, text } of spans.filter(
           it => it.from <= now.time && it.to > film.begin,
         )) {
-          const w = (to > now.time ? x(now.time) + ONWARD : x(to)) - x(from),
-            isGap = Boolean(FILLS[text]);
-          sheet.rect('bars', x(from), y + 1, w, 26, {
-            fill: fill(text),
-            stroke: 'edge',
-            r: 3,
-            dash: isGap ? [3, 3] : [],
-          });
+          const w = (to > now.time ? x(now.time) + ONWARD : x(to)) - x(from);
+          const look = looks.get(kindOf(text));
+          sheet.rect('bars', x(from), y + 1, w, 26, { ...look, width: 1, r: 3 });
           // The legend explains the colour, so a narrow span only needs its number.
           const label = [text, text.replace(/^\w+ (\d+)$/, '$1')].find(
             it => textWidth(it) <= w - 2,
           );
-          sheet.text('text', x(from) + w / 2, y + 14, label ?? '', { anchor: 'middle' });
+          sheet.text('text', x(from) + w / 2, y + 14, label ?? '', {
+            fill: look?.ink,
+            anchor: 'middle',
+          });
         }
         for (const { begin, end: over, cut } of film.run.troubles.filter(
           it => it.begin <= now.event,
@@ -84,8 +78,8 @@ export function timeline({ film, width, args, memory }) {
       });
       axis(sheet, film, x, end, bottom + 2, width);
       sheet.lines('back', [x(now.time), top - 2, x(now.time), bottom + 2], { stroke: 'ink' });
-      for (const { text, x: at, y } of entries) {
-        sheet.rect('text', at, bottom + 30 + y, 12, 12, { fill: fill(text), stroke: 'edge', r: 2 });
+      for (const { text, look, x: at, y } of entries) {
+        sheet.rect('text', at, bottom + 30 + y, 12, 12, { ...look, width: 1, r: 2 });
         sheet.text('text', at + 17, bottom + 36 + y, text, { fill: 'muted' });
       }
       if (top === ASKED) answers(sheet, film, calls, now, x, width);
@@ -96,14 +90,34 @@ export function timeline({ film, width, args, memory }) {
 /** Texts that differ only in a last number have one colour. @type {(text: string) => string} */
 const kindOf = text => text.replace(/ \d+$/, '');
 
-/** @type {(texts: string[], width: number) => { text: string, x: number, y: number }[]} */
-function legend(texts, width) {
+/**
+ * A state looks the same in every figure, and so does a version such as "v2". Other texts take the
+ * identities that are left.
+ * @type {(kinds: string[]) => Map<string, Look>}
+ */
+function looksOf(kinds) {
+  /** @type {(kind: string) => number} */
+  const versionOf = kind => Number(/^v(\d+)$/.exec(kind)?.[1] ?? 0);
+  let next = Math.max(0, ...kinds.map(versionOf));
+
+  /** @type {(kind: string) => Look} */
+  const lookOf = kind => stateNamed(kind) ?? identity((versionOf(kind) || ++next) - 1);
+  return new Map(kinds.map(kind => [kind, lookOf(kind)]));
+}
+
+/**
+ * Texts that look alike share an entry.
+ * @type {(looks: Map<string, Look>, width: number) =>
+ * { text: string, look: Look, x: number, y: number }[]}
+ */
+function legend(looks, width) {
   let [x, y] = [4, 0];
-  return texts.map(whole => {
-    const text = fitted(whole, width - 24),
+  return [...new Set(looks.values())].slice(0, LEGEND_MAX).map(look => {
+    const kinds = [...looks.keys()].filter(kind => looks.get(kind) === look);
+    const text = fitted(kinds.join(', '), width - 24),
       w = textWidth(text) + 30;
     if (x + w - 12 > width) [x, y] = [4, y + 18];
-    return { text, x: (x += w) - w, y };
+    return { text, look, x: (x += w) - w, y };
   });
 }
 
@@ -210,8 +224,7 @@ function answers(sheet, film, calls, { time }, x, width) {
     const isOver = call.end <= time,
       isBad = isWrong(film, call, time),
       at = x(call.begin);
-    const fill =
-      isBad || (isOver && call.outcome !== 'ok') ? 'bad-band' : isOver ? 'band-2' : 'grid';
+    const fill = isBad ? 'bad-band' : outcomeFill(call, time);
     const where = film.lesson.say(`at n${call.node + 1}`) ?? '';
     const said = `${call.request}${where && ` ${where}`} → ${isOver ? call.answer : '…'}`;
     const text = fitted(said, width - 8),

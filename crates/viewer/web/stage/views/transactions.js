@@ -3,6 +3,7 @@
  * [adya1999]. The graph follows from what the transactions have read and written.
  */
 import { fitted, textWidth, wrapped } from '../../text.js';
+import { identity } from '../../vocabulary.js';
 import { origins } from '../calls.js';
 import { NARROW, arrow, centred, person, pill, stack, through } from './marks.js';
 
@@ -16,8 +17,7 @@ import { NARROW, arrow, centred, person, pill, stack, through } from './marks.js
  */
 /** @typedef {{ call: Call, steps: Step[], statements: Statement[] }} Transaction */
 
-const LINE = 15,
-  FILLS = ['band-0', 'band-3'];
+const LINE = 15;
 
 /** @type {(setting: Setting) => Drawing} */
 export function transactions(setting) {
@@ -127,7 +127,7 @@ function columns({ width }, pairs, pairAt) {
       const pair = pairAt(time);
       pair.forEach(({ call }, side) => {
         const left = side ? width - textWidth(call.who, 14, true) - 24 : 0;
-        person(sheet, left + 10, 14);
+        person(sheet, left + 10, 14, identity(side).stroke);
         sheet.text('text', left + 23, 16, call.who, { bold: true, size: 14 });
       });
       for (const { at, side, lines, top, h, result, known = 0, isBad } of rows(pair)) {
@@ -144,7 +144,7 @@ function columns({ width }, pairs, pairAt) {
               ) + 12;
         const left = side ? width - w : 0;
         sheet.rect('bars', left, top, w, h, {
-          fill: isBad && said ? 'bad-band' : FILLS[side],
+          fill: isBad && said ? 'bad-band' : identity(side).fill,
           r: 5,
         });
         lines.forEach((text, nth) =>
@@ -193,17 +193,13 @@ function graph({ width }, pairAt) {
       const loser = pair.find(({ call }) => call.outcome !== 'ok');
       const edges = loser ? [] : [edge(pair[0], pair[1]), edge(pair[1], pair[0])];
       const isCycle = edges.filter(it => it.length).length === 2,
-        stroke = isCycle ? 'bad' : 'blue';
+        stroke = isCycle ? 'bad' : 'ink';
       pair.forEach(({ call }, side) => {
         const x = middle + (side ? reach : -reach),
           way = side ? -1 : 1,
           [kind, why] = edges[side] ?? [];
-        sheet.disc('front', x, 52, 26, {
-          fill: FILLS[side],
-          stroke: 'edge',
-          dash: call === loser?.call ? [3, 3] : [],
-        });
-        sheet.text('front', x, 52, fitted(call.who, 50, 12, true), {
+        person(sheet, x, 48, call === loser?.call ? 'edge' : identity(side).stroke, 1.6);
+        sheet.text('front', x, 76, fitted(call.who, 50, 12, true), {
           bold: true,
           anchor: 'middle',
         });

@@ -1,8 +1,10 @@
 /** Two trees: Merkle trees, with the checksums that differ, and the tree of the bits of ids. */
 import { fitted } from '../../text.js';
+import { STATES } from '../../vocabulary.js';
 import { body, flying, linesOf, nameOf } from '../film.js';
 import { captioned } from './captions.js';
-import { NARROW, centred, lookOf, pill, server } from './marks.js';
+import { NARROW, centred, lookOf, pill, server, squareAt } from './marks.js';
+import { cornerOf } from './things.js';
 
 const LEVEL = 44,
   BITS = 16,
@@ -70,7 +72,7 @@ function trees({ film, width, args: [root, below, ...levels] }) {
             value = film.lesson.say(`leaf ${path}`);
           if (value) sheet.text('text', x, y + 22, value, { bold: true, anchor: 'middle' });
           if (path && sent.includes(parent))
-            sheet.rect('bars', x - 23, y - 13, 46, 26, { fill: 'blue', r: 8 });
+            sheet.rect('bars', x - 23, y - 13, 46, 26, { fill: 'ink', r: 8 });
         }
         const values = linesOf(film, node, now.event, [below]).join(', ');
         const text = fitted(values && `all values: ${values}`, room - 6);
@@ -157,7 +159,7 @@ function prefixes({ film, width, args: [name, stored, askedTable] }) {
           sheet.lines(
             'lines',
             [x, y, x1, y1],
-            isOnWay ? { stroke: 'amber', width: 4 } : { stroke: 'edge' },
+            isOnWay ? { stroke: 'plum', width: 4 } : { stroke: 'edge' },
           );
           if (prefix.length < (width < NARROW ? 2 : 3) || isOnWay)
             pill(sheet, (x + x1) / 2, (y + y1) / 2, bit, { bold: isOnWay });
@@ -179,13 +181,13 @@ function prefixes({ film, width, args: [name, stored, askedTable] }) {
           look = lookOf(film, node, now),
           y = bottom + (isTight && nth % 2 ? 42 : 24);
         const has = linesOf(film, node, now.event, [stored]).length > 0;
-        sheet.disc('front', x, bottom, 9, {
+        const box = squareAt({ x, y: bottom, r: 9 });
+        const style = {
           ...look.style,
           ...(has && !look.isStill && { fill: 'green' }),
-        });
-        if (passedOver.includes(look.name)) {
-          sheet.disc('front', x, bottom, 9, { fill: 'bad-band', stroke: 'bad', width: 3 });
-        }
+          ...(passedOver.includes(look.name) && STATES.harm),
+        };
+        sheet.rect('front', box.x, box.y, box.w, box.h, { ...style, r: cornerOf(box) });
 
         const turn =
           table?.kind === 'table'
@@ -193,7 +195,7 @@ function prefixes({ film, width, args: [name, stored, askedTable] }) {
             : asked.indexOf(id);
         if (turn >= 0 && hasOrder) sheet.number(x, bottom - 17, turn + 1);
         pill(sheet, x, y, look.name, {
-          fill: look.halo ? look.halo.fill : 'page',
+          fill: look.halo ? 'grid' : 'page',
           bold: node === seeker,
           within: width,
           room: isTight ? 2 * pitch + 6 : pitch + 6,

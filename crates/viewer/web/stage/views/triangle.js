@@ -1,11 +1,25 @@
 /**
  * Three servers, their links and their data, drawn large enough to act on with a finger. The fate
- * of each client write appears along the top.
+ * of each client write appears along the top. The arguments `without terms` and `without cuts`
+ * leave out what a lesson hasn't introduced yet.
  */
 import { LOOKS } from '../../looks.js';
 import { fitted, textWidth } from '../../text.js';
+import { STATES } from '../../vocabulary.js';
 import { firstWord, flying, isGone, linesOf, progress, status, timers } from '../film.js';
-import { apart, arc, centred, cross, lookOf, person, pill, scissors, tear } from './marks.js';
+import {
+  apart,
+  centred,
+  cross,
+  lookOf,
+  person,
+  pill,
+  scissors,
+  serverBox,
+  squareAt,
+  tear,
+} from './marks.js';
+import { entry, logEntry, timerAround } from './things.js';
 import { commits, writes } from './writes.js';
 
 /** @typedef {import('./writes.js').Log} Log */
@@ -14,18 +28,27 @@ import { commits, writes } from './writes.js';
  * @typedef {{ node: number, x: number, y: number, out: number }} Corner
  */
 
-const RADIUS = 31,
+const RADIUS = 30,
   SIDE = 138,
-  CELL = 38;
+  CELL = 42;
 /** The distance from a server's centre to its role and to its data. */
 const ROLE = 48,
   DATA = 79;
+/** @type {Record<string, string>} */
+const FATES = {
+  waiting: STATES.waiting.fill,
+  saved: STATES.confirmed.fill,
+  committed: STATES.confirmed.fill,
+};
 
 /** @type {(setting: Setting) => Drawing} */
 export const triangle = setting => centred(setting, 580, cluster);
 
 /** @type {(args: string[], name: string) => string | undefined} */
 const option = (args, name) => args.find(it => it.startsWith(`${name} `))?.slice(name.length + 1);
+
+/** @type {(args: string[]) => boolean} */
+const hasTerms = args => !args.includes('without terms');
 
 /** @type {(setting: Setting) => Drawing} */
 function cluster(setting) {
@@ -52,10 +75,12 @@ function cluster(setting) {
         if (hasLog) log(sheet, setting, now, corner, logs, disputed);
         else if (data) value(sheet, setting, now, corner, data);
       }
-      for (const [a, b] of [[0, 1], [0, 2], [1, 2]]) link(sheet, film, now, corners[a], corners[b]);
+      for (const [a, b] of [[0, 1], [0, 2], [1, 2]]) {
+        link(sheet, setting, now, corners[a], corners[b]);
+      }
       messages(sheet, film, now, corners);
       receipts(sheet, width, writes(film, data, committed, now));
-      if (hasLog) legend(sheet, width, height - 9);
+      if (hasLog && hasTerms(args)) legend(sheet, width, height - 9);
     },
   };
 }
@@ -73,10 +98,10 @@ const takesWrites = (film, node, now) => !film.lesson.isReadOnly && isLeading(fi
 function server(sheet, { film, args, width }, now, { node, x, y, out }) {
   const look = lookOf(film, node, now);
   const [term, vote] = ['term', 'voted for'].map(name =>
-    linesOf(film, node, now.event, [name])[0]?.replace(':', ''),
+    hasTerms(args) ? linesOf(film, node, now.event, [name])[0]?.replace(':', '') : '',
   );
-  if (now.chosen.includes(node) && look.halo) sheet.disc('back', x, y, RADIUS + 6, look.halo);
-  sheet.disc('front', x, y, RADIUS, look.style);
+  const box = squareAt({ x, y, r: RADIUS });
+  serverBox(sheet, box, { ...look, halo: now.chosen.includes(node) && look.halo });
   const style = /** @type {const} */ ({ fill: look.ink, anchor: 'middle' });
   sheet.text('front', x, y - (term ? 8 : 0), look.name, { ...style, size: 15, bold: true });
   if (term) sheet.text('front', x, y + 10, term, style);
@@ -89,11 +114,11 @@ function server(sheet, { film, args, width }, now, { node, x, y, out }) {
     fill: leads ? 'ink' : look.wordInk,
     anchor: 'middle',
   });
-  now.places.push({ x: x - RADIUS, y: y - RADIUS, w: 2 * RADIUS, h: 2 * RADIUS, node });
+  now.places.push({ ...box, node });
   for (const { name, left } of timers(film, node, now.time)) {
     const kind = firstWord(name);
     if (kind === option(args, 'timer'))
-      sheet.lines('bars', arc({ x, y, r: RADIUS + 5 }, 0, left), { stroke: 'amber', width: 4 });
+      timerAround(sheet, box, 5, left, { stroke: 'amber', width: 4 });
     if (kind !== option(args, 'button')) continue;
     const beside = x + (node === 1 ? -1 : 1) * (RADIUS + 26);
     alarmClock(sheet, beside, y - 4);
@@ -102,7 +127,7 @@ function server(sheet, { film, args, width }, now, { node, x, y, out }) {
 }
 
 /** @type {(sheet: Sheet, x: number, y: number) => void} */
-function alarmClock(sheet, x, y) {
+export function alarmClock(sheet, x, y) {
   for (const side of [-1, 1]) {
     sheet.disc('bars', x + side * 9, y - 10, 4.5, { fill: 'amber' });
     sheet.lines('bars', [x, y, x + side * 10, y + 14], { stroke: 'amber', width: 2 });
@@ -111,8 +136,8 @@ function alarmClock(sheet, x, y) {
   sheet.lines('front', [x, y - 7, x, y + 0.5, x, y, x + 5, y + 3], { stroke: 'ink', width: 1.5 });
 }
 
-/** @type {(sheet: Sheet, film: Film, now: Now, one: Corner, other: Corner) => void} */
-function link(sheet, film, now, one, other) {
+/** @type {(sheet: Sheet, setting: Setting, now: Now, one: Corner, other: Corner) => void} */
+function link(sheet, { film, args }, now, one, other) {
   const isCut = apart(film, now.event)(one.node, other.node);
   const [x, y] = [(one.x + other.x) / 2, (one.y + other.y) / 2],
     [dx, dy] = direction(one, other).map(it => it * 16);
@@ -121,7 +146,9 @@ function link(sheet, film, now, one, other) {
     ...(isCut ? { width: 2, dash: [2, 7] } : { width: 4 }),
   });
   if (isCut) tear(sheet, [x - dy, y + dx, x + dy, y - dx]);
-  else if (!film.lesson.isReadOnly) scissors(sheet, x, y);
+  if (args.includes('without cuts')) return;
+
+  if (!isCut && !film.lesson.isReadOnly) scissors(sheet, x, y);
   now.places.push({ x: x - 21, y: y - 21, w: 42, h: 42, link: [[one.node], [other.node]] });
 }
 
@@ -150,7 +177,7 @@ function messages(sheet, film, now, corners) {
     );
     if (isGone(film, flight, now.time)) cross(sheet, x, y);
     else if (isCrowded || flight.text.startsWith('('))
-      sheet.disc('front', x, y, 6, { fill: 'blue', stroke: 'page' });
+      sheet.disc('front', x, y, 6, { fill: 'muted', stroke: 'page' });
     else {
       pill(sheet, x, y, flight.text, { fill: 'ink', ink: 'page', bold: true });
       labels.push([x, y, w, 18]);
@@ -164,7 +191,7 @@ function messages(sheet, film, now, corners) {
  * @type {(sheet: Sheet, setting: Setting, now: Now, corner: Corner, logs: (Log | null)[],
  * disputed: number[]) => void}
  */
-function log(sheet, { film, width }, now, { node, x, y, out }, logs, disputed) {
+function log(sheet, { film, width, args }, now, { node, x, y, out }, logs, disputed) {
   const needed = Math.max(...logs.map(it => it?.entries.length ?? 0)) + 1,
     room = width / 2 - 10;
   const count = Math.min(Math.max(3, needed), Math.floor(room / 30)),
@@ -179,20 +206,14 @@ function log(sheet, { film, width }, now, { node, x, y, out }, logs, disputed) {
     if (index === entries.length + 1 && takesWrites(film, node, now)) {
       writeButton(sheet, now, node, box);
     } else if (index > entries.length) {
-      sheet.rect('bars', box.x, box.y, box.w, box.h, { fill: 'panel', r: 6 });
+      sheet.rect('bars', box.x, box.y, box.w, box.h, { fill: 'panel' });
       sheet.text('text', centre, middle, `${index}`, { fill: 'edge', anchor: 'middle' });
     } else {
       const [term, text] = entries[index - 1];
-      sheet.rect('bars', box.x, box.y, box.w, box.h, {
-        fill: `band-${(term + 3) % 4}`,
-        r: 6,
-        ...(index <= committed ? { stroke: 'ink', width: 2.5 } : { stroke: 'edge', dash: [4, 3] }),
-        ...(disputed.includes(index) && { stroke: 'bad' }),
-      });
-      const name = fitted(film.lesson.say(`entry ${text}`) ?? text, box.w, 15, true);
-      sheet.text('text', centre, middle - 7, name, { size: 15, bold: true, anchor: 'middle' });
-      const label = textWidth(`term ${term}`) < box.w ? `term ${term}` : `t${term}`;
-      sheet.text('text', centre, middle + 9, label, { anchor: 'middle' });
+      const name = film.lesson.say(`entry ${text}`) ?? text;
+      const stored = { text: name, term, isCommitted: index <= committed };
+      logEntry(sheet, box, stored, hasTerms(args) ? 'term' : '', 15);
+      if (disputed.includes(index)) entry(sheet, box, '', { stroke: 'bad', width: 3 });
     }
   }
 }
@@ -203,9 +224,8 @@ function value(sheet, { film }, now, { node, x, y, out }, name) {
     [before = 'empty'] = linesOf(film, node, now.since, [name]);
   const hasButton = takesWrites(film, node, now),
     [left, top] = [x - (hasButton ? 72 : 46), y + out * DATA - CELL / 2];
-  const fill = text === before ? 'panel' : 'band-1';
-  sheet.rect('bars', left, top, 92, CELL, { fill, stroke: 'edge', r: 6 });
-  sheet.text('text', left + 46, top + CELL / 2, text, { size: 15, bold: true, anchor: 'middle' });
+  const look = text === before ? STATES.plain : STATES.changed;
+  entry(sheet, { x: left, y: top, w: 92, h: CELL }, text, look, 15);
   if (hasButton) writeButton(sheet, now, node, { x: left + 97, y: top, w: 47, h: CELL });
 }
 
@@ -231,7 +251,7 @@ function receipts(sheet, width, all) {
   while (total() > width) shown.splice(Math.max(0, shown.findIndex(it => !it.isLost)), 1);
   let x = (width - total()) / 2;
   for (const { text, fate, isLost, w } of shown) {
-    const fill = isLost ? 'bad' : ['saved', 'committed'].includes(fate) ? 'band-2' : 'grid';
+    const fill = isLost ? 'bad' : (FATES[fate] ?? 'grid');
     const ink = isLost ? 'page' : 'ink';
     person(sheet, x + 12, 12);
     pill(sheet, x + w / 2 + 9, 13, text, { fill, ink, size: 13, bold: true });
@@ -242,8 +262,8 @@ function receipts(sheet, width, all) {
 /** @type {(sheet: Sheet, width: number, y: number) => void} */
 function legend(sheet, width, y) {
   const x = width / 2 - 125;
-  sheet.rect('bars', x, y - 6, 16, 12, { stroke: 'ink', width: 2.5, r: 3 });
+  sheet.rect('bars', x, y - 6, 16, 12, STATES.confirmed);
   sheet.text('text', x + 22, y, 'committed', { fill: 'muted' });
-  sheet.rect('bars', x + 112, y - 6, 16, 12, { stroke: 'edge', dash: [4, 3], r: 3 });
+  sheet.rect('bars', x + 112, y - 6, 16, 12, STATES.waiting);
   sheet.text('text', x + 134, y, 'not committed yet', { fill: 'muted' });
 }

@@ -7,9 +7,10 @@ import { brief, loadChart } from '../../load-chart.js';
 import { fitted, textWidth } from '../../text.js';
 import { visible } from '../../words.js';
 import { cuts, status } from '../film.js';
-import { stack } from './marks.js';
+import { squareAt, stack } from './marks.js';
 import { TRAFFIC_HEIGHT, queue, traffic } from './requests.js';
-import { disc, shapes } from './ring.js';
+import { shapes, tile } from './ring.js';
+import { cornerOf } from './things.js';
 
 /** From this width on, the chart stands beside the parts, which then have the second width. */
 const WIDE = 660,
@@ -19,8 +20,12 @@ const RADIUS = 15,
   CELL = [40, 64];
 /** The width of a queue whose requests are drawn. */
 const QUEUE = 122;
-const LINE = 18,
-  TONES = ['plum', 'blue'];
+const LINE = 18;
+/** The colours of the first two panels: of the bars, of the line, and of the area below it. */
+const THROUGHPUT = ['green', 'ink', 'panel'],
+  LATENCY = ['plum', 'cyan', 'band-4'];
+/** The colours of meters that measure no state. */
+const TONES = ['violet', 'olive'];
 /** A counter is averaged over so many nanoseconds. */
 const WINDOW = 1e9;
 
@@ -45,14 +50,21 @@ export function underLoad(setting, load) {
   const timeouts = others.find(it => it.series[0]?.name === 'timed out');
 
   const { words, say } = film.lesson;
-  const panels = [...new Set([first, timeouts ?? second, third])].filter(Boolean).map(panel => ({
+  const chosen = [...new Set([first, timeouts ?? second, third])].filter(Boolean);
+  const shown = chosen.filter(({ series }) => series.some(it => say(`series ${it.name}`) !== ''));
+  const colours = shown.map(panel => {
+    if (panel === first) return THROUGHPUT;
+    return panel === second ? LATENCY : [toneOf(panel.series[0]?.name, 0), 'edge', 'panel'];
+  });
+  const panels = shown.map(panel => ({
     ...panel,
     title: words(panel.title),
     series: panel.series.map(it => ({ ...it, name: say(`series ${it.name}`) ?? it.name })),
   }));
   const bands = load.chart.bands.map(it => ({ ...it, name: words(it.name) })),
     marks = load.chart.marks.map(it => ({ ...it, name: words(it.name) }));
-  const chart = loadChart({ ...load.chart, panels, bands, marks }, header.end / 1e6, width - left);
+  const worded = { ...load.chart, panels, bands, marks };
+  const chart = loadChart(worded, colours, header.end / 1e6, width - left);
   const top = isWide ? 0 : parts.height;
   const rejections = load.meters.find(({ name }) => name === 'refused');
   /** @type {Drawing['draw']} */
@@ -64,15 +76,23 @@ export function underLoad(setting, load) {
     parts.draw(sheet, row);
     parts.nodes.forEach((place, node) => {
       marked(sheet, film, place, node, now);
-      if (rejections?.values[node][row]) {
-        sheet.disc('front', place.x, place.y, place.r + 2, { stroke: 'bad', width: 4 });
-      }
+      if (rejections?.values[node][row]) outline(sheet, place, { stroke: 'bad', width: 4 });
     });
 
     chart.draw(sheet, left, top, time / 1e6);
   };
   const height = Math.max(parts.height, top + chart.height);
   return stack([{ height, draw }, shapes({ ...setting, args: header.script.show })]);
+}
+
+/**
+ * Requests that wait are amber, and those that fail are red.
+ * @type {(name: string, nth: number) => string}
+ */
+function toneOf(name, nth) {
+  if (['queue', 'backlog', 'open'].includes(name)) return 'amber';
+
+  return ['refused', 'timed out'].includes(name) ? 'bad' : TONES[nth];
 }
 
 /**
@@ -99,7 +119,7 @@ const meters = ({ rows, meters: all }, film) =>
       name: isBusy ? '% busy' : film.lesson.words(name) + (isCounter ? '/s' : ''),
       values,
       most: Math.max(isBusy ? 100 : 10, ...values.map(it => Math.max(0, ...it))),
-      tone: TONES[nth],
+      tone: toneOf(name, nth),
     };
   });
 
@@ -149,7 +169,9 @@ function drawBox(sheet, { name, members, own, bar, top, height }, nodes, width, 
   sheet.text('text', 8, top + 12, fitted(visible(name), room, 12, true), { bold: true });
   own.forEach(({ name: text, values, most, tone }, nth) => {
     const title = isAlone ? '' : fitted(text, room - 4);
-    sheet.text('text', 8 + (nth + 2) * room, top + 12, title, { fill: tone, anchor: 'end' });
+    // Amber is too pale for text.
+    const ink = tone === 'amber' ? 'ink' : tone;
+    sheet.text('text', 8 + (nth + 2) * room, top + 12, title, { fill: ink, anchor: 'end' });
     for (const node of members) {
       const { x, y } = nodes[node],
         value = values[node][row] ?? 0,
@@ -165,20 +187,27 @@ function drawBox(sheet, { name, members, own, bar, top, height }, nodes, width, 
       }
       const at = base - bar - (own.length - nth) * (LINE - 4) + 6,
         label = isAlone ? `${text}: ${brief(value)}` : brief(value);
-      sheet.text('text', x, at, label, { fill: tone, anchor: 'middle' });
+      sheet.text('text', x, at, label, { fill: ink, anchor: 'middle' });
     }
   });
 }
 
 /**
- * A node, with a ring if it is cut off or slow.
+ * A node, with an outline if it is cut off or slow.
  * @type {(sheet: Sheet, film: Film, place: Target, node: number, now: Now) => void}
  */
 function marked(sheet, film, place, node, now) {
   const lost = [...cuts(film, now.event)].filter(link => link.startsWith(`${node} `)).length;
-  /** @type {(style: Stroke) => void} */
-  const ring = style => sheet.disc('front', place.x, place.y, place.r + 3, style);
-  disc(sheet, film, node, now, place);
-  if (2 * lost >= film.states.nodes) ring({ stroke: 'bad', width: 2, dash: [2, 4] });
-  else if (status(film, node, now.event).isSlow) ring({ stroke: 'amber', width: 3 });
+  tile(sheet, film, node, now, place);
+
+  const isCutOff = 2 * lost >= film.states.nodes;
+  const { isSlow } = status(film, node, now.event);
+  if (isCutOff) outline(sheet, place, { stroke: 'bad', width: 2, dash: [2, 4] });
+  else if (isSlow) outline(sheet, place, { stroke: 'amber', width: 3 });
+}
+
+/** @type {(sheet: Sheet, place: Target, style: Stroke) => void} */
+function outline(sheet, place, style) {
+  const box = squareAt({ ...place, r: place.r + 3 });
+  sheet.rect('front', box.x, box.y, box.w, box.h, { ...style, r: cornerOf(box) + 1 });
 }

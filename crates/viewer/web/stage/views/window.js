@@ -3,6 +3,7 @@
  * receiver. It reads the values `window`, `in flight`, `delivered` and `behind a gap`.
  */
 import { fitted } from '../../text.js';
+import { STATES } from '../../vocabulary.js';
 import { flying, progress } from '../film.js';
 import { traffic } from './captions.js';
 import { centred, message, pill, server, stack } from './marks.js';
@@ -10,7 +11,8 @@ import { centred, message, pill, server, stack } from './marks.js';
 const TOP = 62,
   LOW = 196,
   CELL = 28;
-const KINDS = { done: 'band-2', 'in flight': 'band-0', 'held back': 'band-1' };
+const KINDS = { done: STATES.confirmed, 'in flight': STATES.waiting, 'held back': STATES.paused };
+const EMPTY = { stroke: 'rule', dash: [3, 3] };
 
 /** @type {(setting: Setting) => Drawing} */
 export const slidingWindow = setting =>
@@ -44,38 +46,27 @@ function segments(setting) {
       /** @type {(segment: number) => number} */
       const x = segment => 6 + (Math.min(Math.max(segment - skipped, 1), count) - 0.5) * pitch;
       for (let nth = skipped + 1; nth <= skipped + count; nth++) {
-        /** @type {[number, string | false][]} */
+        const unacknowledged = open.includes(nth) ? KINDS['in flight'] : STATES.plain;
+        /** @type {[number, (Stroke & { fill: string }) | false][]} */
         const cells = [
-          [
-            TOP,
-            nth <= written &&
-              (nth <= acknowledged ? KINDS.done : open.includes(nth) ? KINDS['in flight'] : 'page'),
-          ],
+          [TOP, nth <= written && (nth <= acknowledged ? KINDS.done : unacknowledged)],
           [LOW, nth <= delivered ? KINDS.done : early.includes(nth) && KINDS['held back']],
         ];
-        for (const [y, fill] of cells) {
-          sheet.rect(
-            'bars',
-            x(nth) - pitch / 2 + 2,
-            y,
-            pitch - 4,
-            30,
-            fill ? { fill, stroke: 'edge', r: 4 } : { stroke: 'rule', dash: [3, 3], r: 4 },
-          );
-          if (fill) sheet.text('text', x(nth), y + 15, `${nth}`, { bold: true, anchor: 'middle' });
+        for (const [y, look] of cells) {
+          sheet.rect('bars', x(nth) - pitch / 2 + 2, y, pitch - 4, 30, look || EMPTY);
+          if (look) sheet.text('text', x(nth), y + 15, `${nth}`, { bold: true, anchor: 'middle' });
         }
       }
       const [left, right] = [x(acknowledged + 1) - pitch / 2, x(acknowledged + size) + pitch / 2];
       const isInside = acknowledged - skipped < count;
       if (isInside)
         sheet.rect('front', left - 1, TOP - 6, right - left + 2, 42, {
-          stroke: 'blue',
+          stroke: 'ink',
           width: 3,
           r: 7,
         });
       if (isInside)
         pill(sheet, (left + right) / 2, TOP - 17, `window of ${size}`, {
-          ink: 'blue',
           bold: true,
           within: width,
         });
@@ -91,9 +82,9 @@ function segments(setting) {
           TOP + 46 + (isData ? part : 1 - part) * (LOW - TOP - 56),
         ]);
       }
-      Object.entries(KINDS).forEach(([name, fill], nth) => {
+      Object.entries(KINDS).forEach(([name, look], nth) => {
         const at = width / 2 - 130 + [0, 70, 160][nth];
-        sheet.rect('text', at, LOW + 76, 12, 12, { fill, stroke: 'edge', r: 2 });
+        sheet.rect('text', at, LOW + 76, 12, 12, look);
         sheet.text('text', at + 17, LOW + 82, fitted(name, 80), { fill: 'muted' });
       });
     },
