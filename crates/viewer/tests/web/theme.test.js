@@ -3,11 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { colours } from '../../web/theme.js';
+import { IDENTITIES } from '../../web/vocabulary.js';
 
 const css = readFileSync(new URL('../../web/theme.css', import.meta.url), 'utf8');
 const themes = { light: colours(css, false), dark: colours(css, true) };
 const MESSAGES = ['blue', 'cyan', 'plum', 'green', 'amber', 'bad'];
-const GROUNDS = ['page', 'panel', 'bad-band', 'band-0', 'band-1', 'band-2', 'band-3'];
+/** In a figure, the types of messages have these colours. A lie has a shape of its own. */
+const FIGURE_MESSAGES = IDENTITIES.map(({ stroke }) => stroke);
+const GROUNDS = ['page', 'panel', ...Object.keys(themes.light).filter(it => it.includes('band'))];
 
 const linear = value => value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4;
 const light = colour => [1, 3, 5].map(at => linear(parseInt(colour.slice(at, at + 2), 16) / 255));
@@ -40,6 +43,8 @@ function seen(colour, sight) {
     0.0259040371, 0.7827717662, -0.808675766], cones);
 }
 
+const pairs = all => all.flatMap((one, nth) => all.slice(nth + 1).map(other => [one, other]));
+
 for (const [name, theme] of Object.entries(themes)) {
   test(`${name}: texts and marks have contrast`, () => {
     const check = (one, other, least) => {
@@ -50,17 +55,15 @@ for (const [name, theme] of Object.entries(themes)) {
     for (const ground of ['page', 'panel']) check('muted', ground, 4.5);
     for (const ground of ['page', 'panel']) check('bad', ground, 4.5);
     check('blue', 'page', 4.5);
-    for (const mark of [...MESSAGES, 'edge']) check(mark, 'page', 3);
+    for (const mark of [...MESSAGES, ...FIGURE_MESSAGES, 'edge']) check(mark, 'page', 3);
   });
 
   test(`${name}: the types of messages differ for colour-blind people`, () => {
     for (const sight of Object.keys(SIGHTS)) {
-      for (const one of MESSAGES) {
-        for (const other of MESSAGES.slice(MESSAGES.indexOf(one) + 1)) {
-          const [a, b] = [one, other].map(colour => seen(theme[colour], sight));
-          const found = Math.hypot(a[0] - b[0], a[1] - b[1], a[2] - b[2]);
-          assert.ok(found >= 0.1, `${one} and ${other}, ${sight}: ${found.toFixed(3)}`);
-        }
+      for (const [one, other] of [...pairs(MESSAGES), ...pairs(FIGURE_MESSAGES)]) {
+        const [a, b] = [one, other].map(colour => seen(theme[colour], sight));
+        const found = Math.hypot(a[0] - b[0], a[1] - b[1], a[2] - b[2]);
+        assert.ok(found >= 0.1, `${one} and ${other}, ${sight}: ${found.toFixed(3)}`);
       }
     }
   });

@@ -20,6 +20,8 @@ import { arrow, cross, person } from './views/marks.js';
 /** The width on a phone. Larger screens scale the picture up. */
 const WIDTH = 364;
 const [COLUMN_GAP, ROW_GAP, HEADER, CLIENT_HEIGHT, PADDING] = [22, 26, 28, 66, 7];
+/** A primary's card has text on it, so its blue is pale. */
+const PRIMARY = { tone: STATES.leader.stroke, band: 'band-0' };
 
 export class Diagram {
   /** @type {Record<string, Card>} */
@@ -99,7 +101,8 @@ export class Diagram {
       const lane = state[name],
         card = this.cards[name];
       const isPromoted = !lane.follows && rows.some(it => it.text === `${name} is promoted`);
-      this.#card(sheet, name, isPromoted ? 'promoted' : product, lane);
+      const isPrimary = isPromoted || (!lane.follows && this.#hasReplicas(name));
+      this.#card(sheet, name, isPromoted ? 'promoted' : product, lane, isPrimary);
       if (!lane.panels && this.callers.includes(name)) bubble(sheet, card, news(name, lane, rows));
       if (lane.follows) link(sheet, this.cards[lane.follows], card, Boolean(lane.isCut));
       const calls = path[path.length - 1].rows.filter(it => it.kind === 'call' && it.from === name);
@@ -141,10 +144,18 @@ export class Diagram {
       .reduce((most, heights) => most.map((it, nth) => Math.max(it, heights[nth])));
   }
 
-  /** @type {(sheet: Sheet, name: string, product: string, lane: LaneState) => void} */
-  #card(sheet, name, product, { status, panels }) {
+  /** Whether a server starts out as a primary. @type {(name: string) => boolean} */
+  #hasReplicas(name) {
+    return Object.values(this.recording.frames[0].state).some(({ follows }) => follows === name);
+  }
+
+  /**
+   * @type {(sheet: Sheet, name: string, product: string, lane: LaneState, isPrimary: boolean) =>
+   * void}
+   */
+  #card(sheet, name, product, { status, panels }, isPrimary) {
     const { x, y, w, h, panelHeights } = this.cards[name],
-      { tone, band } = this.colour(panels ? '' : name),
+      { tone, band } = isPrimary ? PRIMARY : this.colour(panels ? '' : name),
       fault = status === 'down' ? 'crashed' : status === 'paused' ? 'frozen' : '';
     const stopped = status === 'down' ? STATES.down : STATES.paused;
     const style = fault ? stopped : { fill: band };
