@@ -9,8 +9,9 @@
 //!             under its title. Every term of the glossary is introduced once, with
 //!             `[**term**](glossary.md#term)`. Console examples show the real output. Commands name
 //!             existing nodes. Stills are equal to what the stage draws. Chapters end with two
-//!             questions and a case, and their sources are links. Recorded figures and cases show
-//!             what the real servers answer now, and each listing of SQL or Redis is in a figure.
+//!             questions, a case and the next lesson's problem, and their sources are links.
+//!             Recorded figures and cases show what the real servers answer now, and each listing
+//!             of SQL or Redis is in a figure.
 //! CAVEATS     Only people can say whether a page is easy to understand.
 
 mod cases;
@@ -32,7 +33,7 @@ use crate::listing;
 use crate::tree::Tree;
 use crate::web;
 pub(crate) use cases::{CASE, RUNS as CASE_RUNS};
-pub(crate) use lessons::{BREAK, IDEAS, OPENING};
+pub(crate) use lessons::{BREAK, IDEAS, NEXT, OPENING};
 use links::{Chapters, GLOSSARY};
 pub(crate) use predictions::PREDICT;
 pub(crate) use program::figures;
@@ -87,6 +88,7 @@ pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
     }
     wrong.extend(lessons::lacks(&texts));
     wrong.extend(lessons::missing_from_map(&texts));
+    wrong.extend(lessons::dead_ends(&texts));
     wrong.extend(cases::check(tree, &texts)?);
     wrong.extend(rules::check(tree, &texts));
     wrong.extend(predictions::check(tree, &texts)?);

@@ -16,6 +16,10 @@ use crate::tree::Tree;
 pub(crate) const IDEAS: &str = "> **Ideas in this lesson:**";
 pub(crate) const OPENING: &str = "<div class=\"opening\">";
 pub(crate) const BREAK: &str = "> **Break it.**";
+pub(crate) const NEXT: &str = "> **Next:**";
+
+/// A link alone states no problem.
+const PROBLEM_WORDS_MIN: usize = 6;
 
 /// A page with the present prediction and tasks of each figure.
 pub(super) fn refill(tree: &Tree, text: &str) -> Result<String> {
@@ -99,6 +103,37 @@ pub(super) fn missing_from_map(texts: &BTreeMap<String, String>) -> Vec<Wrong> {
     lessons.filter(is_missing).map(wrong).collect()
 }
 
+/// Lessons that don't end with the problem that the next page solves, and a link to that page.
+pub(super) fn dead_ends(texts: &BTreeMap<String, String>) -> Vec<Wrong> {
+    let text = |page: &str| texts.get(page).map_or("", String::as_str);
+    let entries = text("SUMMARY.md").lines().filter(|line| line.starts_with("- "));
+    let pages = Vec::from_iter(entries.filter_map(|it| it.rsplit_once('(')?.1.strip_suffix(')')));
+
+    let mut wrong = Vec::new();
+    for (page, next) in pages.iter().zip(pages.iter().skip(1)) {
+        let is_lesson = text(page).contains(OPENING);
+        if is_lesson && !leads_to(text(page), next) {
+            let what = format!(
+                "before the sources, add `{NEXT}`, the problem that {next} solves, and a link to it"
+            );
+            wrong.push(Wrong { page: (*page).into(), line: 0, what });
+        }
+    }
+    wrong
+}
+
+fn leads_to(lesson: &str, next: &str) -> bool {
+    let body = lesson.split("\n## Sources\n").next().unwrap_or_default();
+    let ending = body.trim_end().rsplit("\n\n").next().unwrap_or_default();
+    let Some(problem) = ending.strip_prefix(NEXT) else { return false };
+    let Some((before, after)) = problem.split_once(&format!("]({next}")) else { return false };
+
+    let before_link = before.rsplit_once('[').map_or(before, |(words, _)| words);
+    let after_link = after.split_once(')').map_or(after, |(_, words)| words);
+    let words = before_link.split_whitespace().chain(after_link.split_whitespace());
+    words.count() >= PROBLEM_WORDS_MIN
+}
+
 /// Whether a comment refers to a rule by its number.
 fn cites_a_number(line: &str) -> bool {
     let comment = line.split_once("// ").map_or(String::new(), |(_, it)| it.to_lowercase());
@@ -138,6 +173,21 @@ mod tests {
         assert_eq!(count(good.replacen("Answer", "More", 1)), 1);
         assert_eq!(count(good.clone() + "- c\n"), 1);
         assert_eq!(count(format!("cx.sync(); // rule 4\n{good}")), 1);
+    }
+
+    #[test]
+    fn a_lesson_ends_with_the_problem_that_the_next_one_solves() {
+        let count = |ending: &str| {
+            let lesson = format!("# A\n\n{OPENING}\n\n{ending}\n\n## Sources\n\n- [b](b.md)\n");
+            let pages = [("SUMMARY.md", "- [A](a.md)\n# Part\n- [B](b.md)"), ("a.md", &lesson)];
+            dead_ends(&pages.map(|(name, text)| (name.into(), text.into())).into()).len()
+        };
+        let good = format!("{NEXT} One copy is lost with its server. [B](b.md) adds another.");
+        assert_eq!(count(&good), 0);
+        assert_eq!(count("Text."), 1);
+        assert_eq!(count(&good.replace("b.md", "c.md")), 1);
+        assert_eq!(count(&format!("{good}\n\nMore text.")), 1);
+        assert_eq!(count(&format!("{NEXT} [A title that has many words in it](b.md).")), 1);
     }
 
     #[test]

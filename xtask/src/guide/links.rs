@@ -180,6 +180,8 @@ fn links(text: &str) -> Vec<Link> {
             if let (Some((target, _)), Some((_, text))) =
                 (part.split_once(')'), before.rsplit_once('['))
             {
+                // An instruction has its steps in the link's title.
+                let target = target.split_once(" \"").map_or(target, |(target, _)| target);
                 found.push(Link { line, text: text.to_owned(), target: target.to_owned() });
             }
             before = part;
@@ -209,7 +211,7 @@ mod tests {
 
     #[test]
     fn reads_links_outside_listings() {
-        let found = links("[a](b.md) and [`c`](d.md#e)\n```\n[e](f)\n```\n");
+        let found = links("[a](b.md \"Title\") and [`c`](d.md#e)\n```\n[e](f)\n```\n");
         let pairs: Vec<(&str, &str)> =
             found.iter().map(|link| (link.text.as_str(), link.target.as_str())).collect();
         assert_eq!(pairs, [("a", "b.md"), ("`c`", "d.md#e")]);

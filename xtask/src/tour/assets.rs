@@ -14,7 +14,7 @@ const WEB: &str = "crates/viewer/web";
 /// The lock file pins its version, so every machine generates the same bytes.
 const ESBUILD: &str = "target/web/node_modules/.bin/esbuild";
 /// In the order of the cascade. Each widget's own styles come last.
-const STYLES: [&str; 12] = [
+const STYLES: [&str; 15] = [
     "theme.css",
     "chat/chat.css",
     "guide.css",
@@ -24,7 +24,10 @@ const STYLES: [&str; 12] = [
     "scaling/scaling.css",
     "tour/tour.css",
     "tour/opening.css",
+    "tour/pins.css",
     "tour/map.css",
+    "tickets/story.css",
+    "tickets/drawing.css",
     "cases/cases.css",
     "widgets/widgets.css",
 ];

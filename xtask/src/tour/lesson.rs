@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use super::contents::{Chapter, Contents, FRONT_PAGE, PathStep, SOURCES, file_of};
 use super::markdown::{self, Link, escape, split_fragment};
 use crate::guide::glossary::{self, BACKLINK};
-use crate::guide::{self, BREAK, CASE, IDEAS, OPENING, PREDICT, RULE, WRITE};
+use crate::guide::{self, BREAK, CASE, IDEAS, NEXT, OPENING, PREDICT, RULE, WRITE};
 use crate::manual::anchor;
 use crate::tree::Tree;
 
@@ -36,6 +36,7 @@ pub(super) fn render(tree: &Tree, contents: &Contents, chapter: &Chapter) -> Res
     if text.contains(OPENING) {
         text = with_hero(&text, chapter, &path_note)?;
     }
+    text = with_next_problem(&text);
     let glossary = &contents.chapter("glossary")?.markdown;
     let path = format!("{SOURCES}{}.md", chapter.name);
     let html = markdown::render(tree, &path, &with_figures(&text), |target| {
@@ -109,6 +110,18 @@ fn with_hero(text: &str, chapter: &Chapter, path_note: &str) -> Result<String> {
         "<div class=\"hero\"><div class=\"intro\">{part}\n\n{intro}</div>\n\
          {OPENING}{opening}</div>\n<div class=\"ahead\">\n\n{ahead}{path_note}</div></div>{rest}"
     ))
+}
+
+/// Marks the quote that leads to the next lesson.
+fn with_next_problem(text: &str) -> String {
+    let mark = |block: &str| {
+        if block.starts_with(NEXT) {
+            format!("<div class=\"next-problem\">\n\n{block}\n\n</div>")
+        } else {
+            block.to_owned()
+        }
+    };
+    Vec::from_iter(text.split("\n\n").map(mark)).join("\n\n")
 }
 
 fn describe_step(path: &[PathStep], index: usize) -> String {
@@ -185,11 +198,17 @@ fn with_stations(html: &str, contents: &Contents) -> String {
     html
 }
 
-/// crates/viewer/web/tour/links.js handles the data attributes.
+/// crates/viewer/web/tour/links.js and instructions.js handle the data attributes.
 fn link_attributes(target: &str, chapter: &Chapter, glossary: &str) -> Result<String> {
     let (file, fragment) = split_fragment(target);
     if file.contains("://") || file.is_empty() {
         return Ok(format!("href=\"{}\"", escape(target)));
+    }
+    if let Some(name) = file.strip_prefix("figures/").and_then(|file| file.strip_suffix(".svg")) {
+        let is_shown = guide::figures(&chapter.markdown).any(|figure| figure == name);
+        if is_shown {
+            return Ok(format!("data-shows=\"{name}\""));
+        }
     }
     if let Some(source) = file.strip_prefix("../../")
         && let Some(page) = splitbrain_appendices::page_for(source)

@@ -38,10 +38,10 @@ pub(crate) fn render(
         let mut up_to =
             |end| Vec::from_iter(input.by_ref().take_while(|it| *it != Event::End(end)));
         match event {
-            Event::Start(Tag::Link { dest_url, .. }) => {
+            Event::Start(Tag::Link { dest_url, title, .. }) => {
                 let label = up_to(TagEnd::Link);
                 let (before, after) = match link(&dest_url)? {
-                    Link::Attributes(attributes) => (format!("<a {attributes}>"), "</a>".into()),
+                    Link::Attributes(attributes) => (link_tag(&attributes, &title), "</a>".into()),
                     Link::File(file) if plain(&label).contains(&file) => Default::default(),
                     Link::File(file) => {
                         (String::new(), format!(" (<code>{file}</code> in the repository)"))
@@ -109,6 +109,13 @@ pub(crate) fn split_fragment(link: &str) -> (&str, &str) {
 
 pub(crate) fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;")
+}
+
+fn link_tag(attributes: &str, title: &str) -> String {
+    match title {
+        "" => format!("<a {attributes}>"),
+        title => format!("<a {attributes} title=\"{}\">", escape(title)),
+    }
 }
 
 /// The parsed text, in which each heading has the anchor that GitHub gives it.

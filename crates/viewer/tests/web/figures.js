@@ -207,8 +207,19 @@ test('any run can be drawn in each view that fits it', async () => {
 });
 
 /** The simulated figures. Call `load` first, unless the page is the playground. */
-const STAGES = `document.querySelectorAll('.stage:not(.recorded, .rule)')`;
+const STAGES = `(${simulatedFigures})()`;
 const STAGE = nth => `${STAGES}[${nth}]`;
+
+/** Runs in the page. A shared figure moves along with the text, so its own place gives the order. */
+function simulatedFigures() {
+  const places = [...document.querySelectorAll('.stage, .figure-slot:not(.side, .repeat)')];
+  const placeOf = stage => {
+    const name = stage.closest('.figure-slot')?.dataset.slotFor;
+    return places.findIndex(place => (name ? place.dataset.slotFor === name : place === stage));
+  };
+  const stages = [...document.querySelectorAll('.stage:not(.recorded, .rule)')];
+  return stages.sort((first, second) => placeOf(first) - placeOf(second));
+}
 
 const violations = () => axeViolations(page);
 
@@ -248,7 +259,7 @@ async function play(nth) {
 
 const DEVICES = { mouse: [1280, 800], touch: [390, 844] };
 /** These chapters are tested on both devices, and their tasks must not need any scrolling. */
-const SHOWCASES = ['index.html', 'raft.html', 'time.html'];
+const SHOWCASES = ['raft.html', 'time.html'];
 
 async function use(device) {
   await page.leave();
@@ -526,13 +537,6 @@ test('a slider ends the retry storm, and a link carries its value', async () => 
   assert.equal(await verdict(), cured);
 });
 
-test('the first page plays to its finding', async () => {
-  await open('index.html');
-  await page.until(`${STAGE(0)}?.player.isPlaying`);
-  await page.run(`(({ player }) => { while (player.isPlaying) player.advance(500); })(${STAGE(0)})`);
-  assert.match(await page.run('document.querySelector(".verdict").textContent'), /^✗ Bob was told/);
-});
-
 /** The texts in a figure's picture at the end of its script. */
 async function finalTexts(name) {
   const { film } = await openLink(ENGINE, `piece=figure/${name}`);
@@ -549,7 +553,7 @@ for (const [name, claim, check] of [
   ['ring-all-reduce', 'every chunk ends up including all three workers', texts =>
     assert.match(texts.join(''), /(A123B123C123){3}/)],
   ['merkle-tree', 'both trees end up with all six leaves', texts =>
-    assert.match(texts.join(' '), /( ad .* fee .* sale .* tax .* tip .* gift.*){2}/)],
+    assert.match(texts.join(' '), /( rock .* pop .* jazz .* punk .* soul .* folk.*){2}/)],
 ]) {
   test(`${name}: ${claim}`, async () => check(await finalTexts(name)));
 }

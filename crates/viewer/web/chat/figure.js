@@ -55,6 +55,19 @@ class Progress {
     return h('button', { type: 'button', onclick }, label);
   }
 
+  /**
+   * Performs an instruction's step, unless a control does that: see tour/steps.js.
+   * @param {string} step
+   */
+  perform(step) {
+    const number = Number(/^Task (\d+)$/.exec(step)?.[1]);
+    if (!number) return false;
+
+    this.start(number - 1);
+    this.update();
+    return true;
+  }
+
   update() {
     const names = [this.order, ...observe(this.chat, this.order).map(it => it.name)];
     if (!this.isIntroducing) this.isDone ||= this.task.goals.every(goal => names.includes(goal));
@@ -89,7 +102,7 @@ export async function chatFigure(name, address, { autoplay = false } = {}) {
   progress.update();
   const element = h('section', { className: 'chat', 'aria-label': script.title }, question, frame);
   if (autoplay) playIntroduction(element, progress);
-  return element;
+  return Object.assign(element, { perform: progress.perform.bind(progress) });
 }
 
 /** @type {(element: HTMLElement, progress: Progress) => void} */
@@ -181,6 +194,9 @@ function showBubble(button, { post, server, state, stamp, origin, ...box }) {
 function postButtons(progress) {
   const buttons = SERVERS.map((city, server) => {
     const button = progress.button('', () => progress.chat.post(server));
+    button.style.gridColumn = `${server + 1}`;
+    // An opening starts with only the button that its first task needs.
+    button.toggleAttribute('data-later', !progress.task.clicks.includes(`Post in ${city}`));
     progress.listeners.push(() => {
       const draft = progress.chat.draft(server),
         text = draft ? `${draft.replyTo ? 'Reply' : 'Ask'} “${draft.text}”` : 'Chat is full';
@@ -233,5 +249,5 @@ function taskButtons(progress) {
     fill(steps, progress.task.clicks.join(' → '));
     if (progress.isDone) hint.open = false;
   });
-  return h('div', { className: 'steps' }, restart, count > 1 && next, hint);
+  return h('div', { className: 'steps', 'data-later': '' }, restart, count > 1 && next, hint);
 }

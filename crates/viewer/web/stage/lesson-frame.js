@@ -26,7 +26,7 @@ import { bugInWords, heading, narration, verdict } from './telling.js';
 
 const TASK_AHEAD = 'Make your prediction, and then try a task.';
 
-/** @type {(player: Player) => HTMLElement} */
+/** @type {(player: Player) => HTMLElement & { perform: (step: string) => Promise<boolean> }} */
 export function lessonFrame(player) {
   const gestures = new Gestures(player);
   /** @type {Tasks} */
@@ -48,16 +48,46 @@ export function lessonFrame(player) {
       'div',
       { className: 'bar' },
       runButtons(tasks),
-      h('div', { className: 'settings' }, toolMenu(tasks), settings(tasks)),
+      later(h('div', { className: 'settings' }, toolMenu(tasks), settings(tasks))),
       taskButtons(tasks, () => reveal(tasks.next())),
-      onlyWhen(player, playgroundLink(player, 'Playground'), () => !tasks.isActive),
+      onlyWhen(player, later(playgroundLink(player, 'Playground')), () => !tasks.isActive),
     ),
     verdict(player),
     bugDiffs(player, bug => tasks.needsSwitch(bug)),
     tasks.all.length > 0 && invitation(tasks, () => reveal(tasks.begin())),
   );
   player.listeners.push(() => tasks.check());
-  return frame;
+  return Object.assign(frame, { perform: (/** @type {string} */ step) => perform(tasks, step) });
+}
+
+/** An opening hides this until the reader has used it. @param {HTMLElement} element */
+function later(element) {
+  element.dataset.later = '';
+  return element;
+}
+
+/**
+ * Performs an instruction's step, unless a control does that: see tour/steps.js.
+ * @type {(tasks: Tasks, step: string) => Promise<boolean>}
+ */
+async function perform(tasks, step) {
+  const { player } = tasks;
+  const [, kind, number] = /^(Step|Task) (\d+)$/.exec(step) ?? [];
+
+  if (kind === 'Task') {
+    tasks.index = Number(number) - 1;
+    await tasks.begin();
+  } else if (kind === 'Step' || step === 'Start over') {
+    await tasks.close();
+    if (kind) player.reach(Number(number) - 1);
+  } else if (step === 'Play') {
+    player.start();
+  } else {
+    // What a click can do depends on how the previous turn ends.
+    if (player.isTurnBased) player.settle();
+    return false;
+  }
+  return true;
 }
 
 /** @type {(tasks: Tasks, begin: () => void) => HTMLElement} */

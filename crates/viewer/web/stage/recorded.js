@@ -66,6 +66,20 @@ export class Playback {
   restart() {
     this.show(this.path.slice(0, 1));
   }
+
+  /**
+   * Performs an instruction's step, unless a control does that: see tour/steps.js.
+   * @param {string} step
+   */
+  perform(step) {
+    this.autoplay.stop();
+    const number = step === 'Start over' ? 1 : Number(/^Step (\d+)$/.exec(step)?.[1]);
+    if (!number) return false;
+
+    this.restart();
+    for (let shown = 1; shown < number; shown++) this.choose('Next');
+    return true;
+  }
 }
 
 /**
@@ -93,7 +107,7 @@ export async function recorded(name, address, { autoplay }) {
     element = h('section', props, prediction(playback, onGuess), frame);
   playback.restart();
   if (autoplay) playback.autoplay.watch(element);
-  return element;
+  return Object.assign(element, { perform: playback.perform.bind(playback) });
 }
 
 /**
@@ -113,7 +127,7 @@ function challenge(playback, done) {
     'div',
     { className: 'challenge' },
     h('p', null, turnLabel(done, playback, '.'), ' ', marked(task)),
-    starts.length > 1 && h('label', null, 'Version ', menu),
+    starts.length > 1 && h('label', { 'data-later': '' }, 'Version ', menu),
   );
 }
 
@@ -251,7 +265,7 @@ function challengeControls(playback) {
   });
   return [
     h('div', { className: 'choices', role: 'group', 'aria-label': 'Moves' }, [...buttons.values()]),
-    h('div', { className: 'bar' }, undo, help, source),
+    h('div', { className: 'bar', 'data-later': '' }, undo, help, source),
   ];
 }
 

@@ -3,7 +3,7 @@ import { h, set } from '../dom.js';
 import { visible } from '../words.js';
 import { prediction } from './questions.js';
 
-/** @type {(player: Player, frame: HTMLElement) => HTMLElement} */
+/** @type {(player: Player, frame: HTMLElement & { perform?: unknown }) => HTMLElement} */
 export function staged(player, frame) {
   const play = async () => {
     frame.scrollIntoView({ block: 'nearest' });
@@ -21,7 +21,7 @@ export function staged(player, frame) {
   );
   animate(player, element);
   player.changed();
-  return Object.assign(element, { player });
+  return Object.assign(element, { player, perform: frame.perform });
 }
 
 /**

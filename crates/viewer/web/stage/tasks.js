@@ -101,7 +101,12 @@ export class Tasks {
   async next() {
     this.index = (this.index + 1) % this.all.length;
     [this.isActive, this.actions] = [false, []];
-    if (this.index) return this.begin();
+    return this.index ? this.begin() : this.close();
+  }
+
+  /** Returns to the start of the story. */
+  async close() {
+    [this.isActive, this.actions] = [false, []];
     this.player.isInTask = false;
     Object.assign(this.gestures, { tool: 0, resumes: true });
     await this.player.reset();
@@ -158,7 +163,8 @@ export function taskText(tasks) {
 function describe(player, action) {
   const { kind, name, value, node = 0 } = action;
   if (kind === 'bug') return `Turn the bug ${name === 'none' ? 'off' : 'on'}`;
-  if (kind === 'slider') return `Set ${name} to ${value}`;
+  if (kind === 'slider')
+    return `Set ${name} to ${player.film.lesson.say(`slider ${name} ${value}`) ?? value}`;
   if (kind !== 'tool') return value ? `${name} to the ${value}` : name;
   const all = tools(player);
   return `${nameOf(player.film, node)}: ${all[toolFor(all, action)]?.text ?? name}`;

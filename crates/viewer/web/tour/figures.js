@@ -12,6 +12,7 @@ import { Player } from '../stage/player.js';
 import { recorded } from '../stage/recorded.js';
 import { stage } from '../stage/stage.js';
 import { mountWidget } from '../widgets/load.js';
+import { followSections, holdBackControls } from './sections.js';
 
 /** @typedef {{ autoplay: boolean }} Options */
 
@@ -20,12 +21,15 @@ const REDUCED_MOTION = matchMedia('(prefers-reduced-motion: reduce)');
 const NEAR = '600px';
 const GAME = 'scaling/board';
 
+/** What each placeholder is turning into. @type {Map<HTMLElement, Promise<HTMLElement?>>} */
+const loading = new Map();
+
 export function enableFigures() {
   for (const placeholder of document.querySelectorAll('div')) {
     if (!placeholder.dataset.figure) continue;
     // An opening is loaded in any case, because a link may point to a design in the scaling game.
-    if (placeholder.closest('.opening')) void load(placeholder);
-    else whenVisible(placeholder, NEAR, () => load(placeholder));
+    if (placeholder.closest('.opening')) void liveFigure(placeholder);
+    else whenVisible(placeholder, NEAR, () => liveFigure(placeholder));
   }
 }
 
@@ -35,21 +39,45 @@ export function enableRules() {
   }
 }
 
+/** Loads a figure once. The result is null if that fails. @param {HTMLElement} placeholder */
+export function liveFigure(placeholder) {
+  if (!loading.has(placeholder)) loading.set(placeholder, load(placeholder));
+  return loading.get(placeholder);
+}
+
 /** If a figure can't be loaded, its static picture stays. @param {HTMLElement} placeholder */
 async function load(placeholder) {
   const name = placeholder.dataset.figure ?? '';
-  const options = { autoplay: Boolean(placeholder.closest('.opening')) && !REDUCED_MOTION.matches };
+  const isOpening = Boolean(placeholder.closest('.opening'));
+  const options = { autoplay: isOpening && !REDUCED_MOTION.matches };
   const status = placeholder.querySelector('[role=status]') ?? h('p', { role: 'status' });
   fill(status);
   placeholder.prepend(status);
+
   try {
-    if (name === GAME) await mountGame(placeholder, options);
-    else placeholder.replaceWith(await create(name, placeholder, options));
+    const figure = await mount(name, placeholder, options);
+    if (isOpening) holdBackControls(figure);
+    followSections(figure);
+    return figure;
   } catch (error) {
-    const retry = h('button', { type: 'button', onclick: () => load(placeholder) }, 'Try again');
+    const onclick = () => loading.set(placeholder, load(placeholder));
     placeholder.classList.add('not-loaded');
-    fill(status, refusal(error), ' ', retry);
+    fill(status, refusal(error), ' ', h('button', { type: 'button', onclick }, 'Try again'));
+    return null;
   }
+}
+
+/** @param {string} name @param {HTMLElement} placeholder @param {Options} options */
+async function mount(name, placeholder, options) {
+  // The game puts itself in place, because it may have to scroll to a linked design.
+  if (name === GAME) {
+    await mountGame(placeholder, options);
+    return /** @type {HTMLElement} */ (document.querySelector('main .scaling'));
+  }
+
+  const figure = await create(name, placeholder, options);
+  placeholder.replaceWith(figure);
+  return figure;
 }
 
 /** @param {string} name @param {HTMLElement} placeholder @param {Options} options */

@@ -5,8 +5,10 @@ import { fill, h } from '../dom.js';
 import { collectFromLessons, isOnlyHandingOver, openStore } from '../progress/open.js';
 import { SearchBox, sectionsOnServer } from '../search-box.js';
 import { download, embeddedFragment } from '../stage/share.js';
+import { enableStory } from '../tickets/story.js';
 import { guardAgainstDoubleTaps } from './double-taps.js';
 import { enableFigures, enableRules } from './figures.js';
+import { enableInstructions } from './instructions.js';
 import { host } from '../site/host.js';
 import { addLanguageTabs } from './languages.js';
 import { enableLinks } from './links.js';
@@ -16,6 +18,7 @@ import { enableMap } from './progress.js';
 import { trackReading } from './reading.js';
 import { isStandalone, rememberOriginal, standalonePage } from '../site/save.js';
 import { sectionsInTour } from './search.js';
+import { enableSections } from './sections.js';
 
 const FILE = document.documentElement.dataset.tour ?? '';
 
@@ -40,8 +43,11 @@ function startPlayground() {
 function startLesson() {
   enableLinks();
   if (!isStandalone()) new SearchBox(host() === 'view' ? sectionsOnServer : sectionsInTour);
-  revealTarget();
+  enableSections();
   enableFigures();
+  enableInstructions();
+  enableStory();
+  revealTarget();
   enableRules();
   void enableCases();
   enablePlayground();

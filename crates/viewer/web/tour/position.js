@@ -1,7 +1,7 @@
 /** Puts the reader at the right place in a lesson. */
 
 /** The paragraphs, figures and headings. A figure takes its picture's place when it loads. */
-const BLOCKS = 'main > *, main > details > *';
+const BLOCKS = 'main > *, main > details > *, .pin-text > *';
 const FOLDS = 'main > details';
 const INPUTS = ['pointerdown', 'keydown', 'wheel', 'hashchange'];
 

@@ -1,0 +1,141 @@
+/**
+ * A figure that several parts of a lesson share. There is one live figure, which moves to the slot
+ * that the reader is looking at. Any other slot on screen shows a snapshot of it.
+ */
+import { h } from '../dom.js';
+import { makeSlots } from './pin-layout.js';
+import { sectionStyles } from './sections.js';
+
+const PAGE_STYLES = 'head :is(link[rel=stylesheet], style)';
+
+export class SharedFigure {
+  /** Holds the placeholder, and then the live figure that replaces it. */
+  carrier = h('div', { className: 'carrier' });
+  /** The slots, each with the element for its snapshot. @type {Map<HTMLElement, HTMLElement>} */
+  #snapshots;
+  #current;
+
+  /** @param {HTMLElement} placeholder @param {HTMLElement[]} links */
+  constructor(placeholder, links) {
+    placeholder.replaceWith(this.carrier);
+    this.carrier.append(placeholder);
+
+    const slots = makeSlots(this.carrier, links);
+    this.#current = slots[0];
+    this.#snapshots = new Map(slots.map(slot => [slot, slot.appendChild(emptySnapshot())]));
+    for (const slot of slots) {
+      slot.dataset.slotFor = placeholder.dataset.figure;
+      slot.addEventListener('click', () => this.#moveTo(slot));
+    }
+
+    this.#follow();
+    const resizes = new ResizeObserver(() => requestAnimationFrame(() => this.#reserveRoom()));
+    resizes.observe(this.carrier);
+    for (const type of ['scroll', 'resize']) addEventListener(type, () => this.#follow());
+    addEventListener('toggle', () => this.#follow(), { capture: true });
+    addEventListener('beforeprint', () => this.#moveTo(slots[0]));
+  }
+
+  /** Brings the figure to a link, and into view. @param {HTMLElement} link */
+  showAt(link) {
+    const slots = this.#shownSlots();
+    const below = link.closest('li')?.lastElementChild ?? link.closest('p')?.nextElementSibling;
+    const slot = slots.find(it => it === below) ?? nearest(slots, link.getBoundingClientRect().top);
+
+    if (slot) this.#moveTo(slot);
+    this.reveal();
+  }
+
+  reveal() {
+    this.carrier.scrollIntoView({ block: 'nearest' });
+  }
+
+  #shownSlots() {
+    return [...this.#snapshots.keys()].filter(slot => slot.checkVisibility());
+  }
+
+  #follow() {
+    const { top, bottom } = this.carrier.getBoundingClientRect();
+    const isWhole = top >= -1 && bottom <= innerHeight + 1;
+    const hasFocus = this.carrier.contains(document.activeElement);
+    const isInUse = isOnScreen(this.carrier) && (isWhole || hasFocus);
+
+    const best = nearest(this.#shownSlots(), innerHeight / 2);
+    if (best && !isInUse) this.#moveTo(best);
+    this.#updateSnapshots();
+  }
+
+  /** @param {HTMLElement} slot */
+  #moveTo(slot) {
+    if (slot === this.#current) return;
+
+    // The slot that the figure leaves keeps its height, so that the text doesn't move.
+    const left = this.#current;
+    left.style.setProperty('--height', `${this.carrier.offsetHeight}px`);
+
+    this.#current = slot;
+    slot.prepend(this.carrier);
+    this.#updateSnapshots();
+  }
+
+  #updateSnapshots() {
+    for (const [slot, snapshot] of this.#snapshots) {
+      const isNeeded = slot !== this.#current && isOnScreen(slot);
+      if (isNeeded && snapshot.hidden) copyInto(snapshot, this.carrier);
+      snapshot.hidden = !isNeeded;
+    }
+  }
+
+  /** Slots further down can change their height without moving what the reader sees. */
+  #reserveRoom() {
+    const height = this.carrier.offsetHeight;
+    for (const slot of this.#snapshots.keys()) {
+      const isAhead = slot.getBoundingClientRect().top > innerHeight;
+      const isFree = slot === this.#current || isAhead;
+      if (isFree && height > 0) slot.style.setProperty('--height', `${height}px`);
+    }
+  }
+}
+
+/** @param {HTMLElement[]} slots @param {number} y */
+function nearest(slots, y) {
+  /** @param {HTMLElement} slot */
+  const distance = slot => {
+    const { top, bottom } = slot.getBoundingClientRect();
+    return Math.max(top - y, y - bottom, 0);
+  };
+  return slots.toSorted((first, second) => distance(first) - distance(second)).at(0);
+}
+
+/** @param {Element} element */
+function isOnScreen(element) {
+  const { top, bottom } = element.getBoundingClientRect();
+  return bottom > 0 && top < innerHeight;
+}
+
+/** A shadow root keeps the copy's IDs and radio buttons apart from those of the live figure. */
+function emptySnapshot() {
+  const snapshot = h('div', { className: 'snapshot', inert: true, hidden: true });
+  const root = snapshot.attachShadow({ mode: 'open' });
+  root.adoptedStyleSheets = sectionStyles;
+  for (const styles of document.querySelectorAll(PAGE_STYLES)) root.append(styles.cloneNode(true));
+  root.append(h('div'));
+  return snapshot;
+}
+
+/** @param {HTMLElement} snapshot @param {HTMLElement} carrier */
+function copyInto(snapshot, carrier) {
+  const copy = /** @type {HTMLElement} */ (carrier.cloneNode(true));
+
+  // Cloning copies neither a canvas's pixels nor a menu's choice.
+  const canvases = copy.querySelectorAll('canvas');
+  carrier.querySelectorAll('canvas').forEach((canvas, index) => {
+    if (canvas.width > 0) canvases[index].getContext('2d')?.drawImage(canvas, 0, 0);
+  });
+  const menus = copy.querySelectorAll('select');
+  carrier.querySelectorAll('select').forEach((menu, index) => {
+    menus[index].selectedIndex = menu.selectedIndex;
+  });
+
+  snapshot.shadowRoot?.lastElementChild?.replaceWith(copy);
+}
