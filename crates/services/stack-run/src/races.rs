@@ -8,9 +8,9 @@
 //! This module holds the decisions, and `run/phases/races` carries them out. `step` describes the
 //! requests, `plan` pairs them, and `shards` divides the pairs among systems.
 //! `sharing`, `points` and `cuts` decide where to interrupt a pair. `facts`, `mask` and `compare`
-//! look for a difference, `bookkeeping` and `exceptions` excuse some, and `explain` turns the rest
-//! into findings, which `harm` ranks. `observed` does the same for requests that overlapped in an
-//! ordinary run.
+//! look for a difference, `bookkeeping`, `file_use` and `exceptions` excuse some, and `explain`
+//! turns the rest into findings, which `harm` ranks. `observed` does the same for requests that
+//! overlapped in an ordinary run.
 //!
 //! `objects` and `limits` let several users want the same last place. `calendar` and `daily` are
 //! about scheduled jobs, and `gaps` lists what none of this could test. `script` lets
@@ -25,6 +25,7 @@ pub(crate) mod effects;
 mod exceptions;
 pub mod explain;
 pub mod facts;
+pub(crate) mod file_use;
 pub mod gaps;
 mod harm;
 pub(crate) mod idle;

@@ -1,6 +1,6 @@
 //! Volumes and bind mounts are one file system for every container that mounts them.
 
-use super::workers::with_workers;
+use super::workers::{with_workers, without_faults};
 use super::{Project, RACES, script};
 
 const CALM: &str = "--no-races";
@@ -239,6 +239,22 @@ volumes: { data: }
 fn a_time_in_a_line_does_not_hide_its_other_words() {
     let number = "n=$(cat invoices.csv | wc -l); echo $n,$QUERY_STRING,$(date +%T) >> invoices.csv";
     with_workers("invoices", "data", number, "sleep 999").run(RACES, 1, &["RACE-DATA"]);
+}
+
+#[test]
+fn a_file_is_left_out_because_of_its_use_and_not_its_name() {
+    let count = "touch $F; n=$(cat $F | wc -l); echo $n,$QUERY_STRING >> $F";
+    let misnamed = with_workers("named-log", "data", &format!("F=audit.log; {count}"), "sleep 999");
+    misnamed.run(RACES, 1, &["RACE-DATA", "audit.log"]);
+
+    // This log says whether the request had to wait, which only happens in an overlap.
+    let locked = format!(
+        "until mkdir lock; do echo waiting >> diary.txt; sleep 0.1; done
+         F=invoices.csv; {count}; rmdir lock; echo done >> diary.txt"
+    );
+    let start = "echo $(date +%T) started >> diary.txt; sleep 999";
+    let logged = without_faults(with_workers("unnamed-log", "data", &locked, start));
+    logged.run(RACES, 0, &["passed", "races in the logs, caches or sessions in"]);
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn with_two_services(name: &str, work: &str) -> Project {
 }
 
 /// Leaves only the overlaps, for scripts that don't handle a full disk or a crash.
-fn without_faults(project: Project) -> Project {
+pub(super) fn without_faults(project: Project) -> Project {
     let system = std::fs::read_to_string(project.here.join("system.toml")).expect("it was written");
     let limits = "machines.app.survives = ['delay']\nmachines.worker.survives = ['delay']\n";
 

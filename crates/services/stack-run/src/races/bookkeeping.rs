@@ -112,16 +112,20 @@ fn is_referred_to(table: &Table, tables: &[Table]) -> bool {
     others.any(|other| other.has_column(&[noun.trim_end_matches('s'), "id"]))
 }
 
-/// Makes the steps look as if they had never written to these tables.
-pub(crate) fn forget(steps: &mut [Step], names: &BTreeSet<String>) {
+/// Makes the steps look as if they had never written to these tables, or to some files.
+pub(crate) fn forget(
+    steps: &mut [Step],
+    names: &BTreeSet<String>,
+    is_file_set_aside: impl Fn(&Fact) -> bool,
+) {
+    let is_set_aside = |fact: &Fact| names.contains(&fact.subject.1) || is_file_set_aside(fact);
     let is_affected = |step: &&mut Step| {
-        let mut facts = step.facts.iter().flatten();
-        facts.any(|fact| names.contains(&fact.subject.1)) || !step.stores.is_disjoint(names)
+        step.facts.iter().flatten().any(is_set_aside) || !step.stores.is_disjoint(names)
     };
 
     for step in steps.iter_mut().filter(is_affected) {
         for facts in &mut step.facts {
-            facts.retain(|fact| !names.contains(&fact.subject.1));
+            facts.retain(|fact| !is_set_aside(fact));
         }
 
         let has_facts = step.facts.iter().any(|facts| !facts.is_empty());

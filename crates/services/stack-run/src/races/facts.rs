@@ -246,6 +246,11 @@ impl Fact {
         matches!(self.subject.0, FactKind::NewFile | FactKind::File)
     }
 
+    pub(crate) fn file_name(&self, column: &str) -> Option<&String> {
+        let names = self.fields.get(&(column.into(), String::new())).filter(|_| self.is_file());
+        names?.first()
+    }
+
     /// Leaves out the fields of an earlier update, apart from the key column. Returns `None` if
     /// nothing else has changed.
     pub(crate) fn apart_from(mut self, earlier: &Self, key: &str) -> Option<Self> {

@@ -2,7 +2,8 @@
 //!
 //! This gives race trials the same control over files that they have over network calls. Only the
 //! operations that can decide a race stop: the start of a read or write, a rename or removal, a
-//! listing, and a SQLite commit. Logs, source code and the pages of other storage engines pass.
+//! listing, and a SQLite commit. Unread logs, source code and the pages of other storage engines
+//! pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -118,7 +119,8 @@ impl FileGate {
         };
         let entry = paths::entry(kernel, call, argument).ok()??;
         let is_data = is_private(kernel, entry.directory.device, &entry.path);
-        (is_data && !is_ignored(&entry.path)).then_some(FileOperation { verb, path: entry.path })
+        let may_race = is_data && !is_ignored(&entry.path) && !self.is_unread_log(&entry.path);
+        may_race.then_some(FileOperation { verb, path: entry.path })
     }
 
     /// A worker may poll a directory for jobs. One that has files of the host is source code.
@@ -162,8 +164,11 @@ impl FileGate {
     }
 
     fn on_write(&mut self, kernel: &Kernel, call: &Call) -> Option<FileOperation> {
-        let (file, path) =
-            data_file(kernel, call, call.args[0]).filter(|(_, path)| !is_ignored(path))?;
+        let (file, path) = data_file(kernel, call, call.args[0])?;
+        if is_ignored(&path) || self.is_unread_log(&path) {
+            return None;
+        }
+
         let appends = fcntl_getfl(&file.fd).ok()?.contains(OFlags::APPEND);
         let is_start = !appends && rustix::fs::tell(&file.fd).ok()? == 0;
 
@@ -176,6 +181,11 @@ impl FileGate {
         let operation = FileOperation { verb: FileVerb::Write, path };
         let is_next_chunk = self.last.as_ref() == Some(&operation) && !is_separate;
         (is_start || is_read_back && !is_next_chunk).then_some(operation)
+    }
+
+    /// Stopping at each of its lines would only cost trials.
+    fn is_unread_log(&self, path: &Path) -> bool {
+        path.extension().is_some_and(|extension| extension == "log") && !self.read.contains(path)
     }
 }
 
@@ -237,6 +247,5 @@ fn is_private(kernel: &Kernel, device: u64, path: &Path) -> bool {
 
 fn is_ignored(path: &Path) -> bool {
     let is_device = path.parent() == Some(Path::new("/dev"));
-    let is_log = path.extension().is_some_and(|extension| extension == "log");
-    is_device || is_log || !is_data_file(path)
+    is_device || !is_data_file(path)
 }

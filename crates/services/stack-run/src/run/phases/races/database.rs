@@ -55,7 +55,7 @@ pub(super) struct Database {
 pub(super) struct Snapshot {
     tables: Vec<Rows>,
     values: ValuesSnapshot,
-    files: FilesSnapshot,
+    pub(super) files: FilesSnapshot,
 }
 
 /// What has been sent to the SQL servers since the last snapshot.
@@ -187,12 +187,14 @@ impl Database {
         tables.filter_map(|table| Some((table.location.clone(), edit(table)?))).collect()
     }
 
-    /// Stops comparing the tables that only keep the books, and returns their names.
+    /// Stops comparing the tables and files that only keep the books. Returns the tables' names.
     pub(super) fn set_bookkeeping_aside(
         &mut self,
         system: &System,
         steps: &[Step],
     ) -> BTreeSet<String> {
+        self.files.set_bookkeeping_aside();
+
         for position in 0..self.tables.len() {
             let kind = classify(&self.tables[position], &self.tables, steps);
             let table = &mut self.tables[position];

@@ -4,7 +4,7 @@
 //! of a line is a field, so a time or a random value only hides itself. A single JSON value, such
 //! as a counter, is compared like a row.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -13,9 +13,10 @@ use serde_json::{Value, json};
 use splitbrain_machine::shared_files::{FileChange, FileContents};
 use splitbrain_machine::storage::Contents;
 use splitbrain_stack_model::config::System;
-use splitbrain_stack_model::text::sounds_like_bookkeeping;
 
 use crate::races::facts::{Fact, FactKind, Ids, MASKED, Row};
+use crate::races::file_use::{Change, FileUses, Writer};
+use crate::races::step::Step;
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
 
@@ -34,6 +35,11 @@ pub(super) struct Files {
     current: FilesSnapshot,
     /// How files change while nobody uses the system, for example with a worker's heartbeat.
     ticks: BTreeMap<PathBuf, Fact>,
+    pub(super) uses: FileUses,
+    /// Until a whole visit has shown how the files are used, all of them are compared.
+    are_uses_known: bool,
+    /// The files in the steps' facts, by the names that they have there.
+    places: BTreeMap<String, PathBuf>,
 }
 
 struct Known {
@@ -42,7 +48,9 @@ struct Known {
     /// Its path as the user knows it.
     name: String,
     original: Option<Rc<Row>>,
-    is_compared: bool,
+    /// Whether it is ignored, or belongs to a database.
+    is_excluded: bool,
+    is_included: bool,
 }
 
 impl Files {
@@ -51,10 +59,12 @@ impl Files {
 
         for FileChange { place, group, original, current } in changes {
             let [group, name] = [&group, &place].map(|place| name_of(run.system, place));
-            let is_compared =
-                is_compared(run.system, &group, &name) && !is_of_database(run.system, &place);
+            let is_excluded =
+                run.system.races.ignores(&group) || is_of_database(run.system, &place);
+            let is_included = run.system.races.includes(&group);
 
-            let known = Known { group, name, original: original.map(row), is_compared };
+            let original = original.map(row);
+            let known = Known { group, name, original, is_excluded, is_included };
             self.known.insert(place.clone(), known);
             Rc::make_mut(&mut self.current).insert(place, current.map(row));
         }
@@ -69,14 +79,68 @@ impl Files {
         self.ticks.extend(ticks);
     }
 
+    /// Notes what a step has written since a snapshot.
+    pub(super) fn note_step(&mut self, before: &FilesSnapshot, step: &Step, ids: &Ids) {
+        let writer = if step.is_read { Writer::Read } else { Writer::Write };
+        let changed = self.current.iter().filter(|(place, new)| before.get(*place) != Some(new));
+
+        for (place, _) in changed {
+            let change = match self.change(place, before) {
+                Change::Created if step.sets_cookie => Change::CreatedWithCookie,
+                other => other,
+            };
+            self.uses.note_change(place, writer, change);
+
+            let Known { name, original, .. } = &self.known[place];
+            self.places.insert(ids.replace(name.clone()), place.clone());
+            if original.as_deref().is_some_and(has_time) {
+                self.uses.note_change(place, Writer::Startup, Change::Appended);
+            }
+        }
+    }
+
+    /// Stops comparing the logs, caches and sessions.
+    pub(super) const fn set_bookkeeping_aside(&mut self) {
+        self.are_uses_known = true;
+    }
+
+    /// Whether one of a step's facts is about such a file.
+    pub(super) fn is_set_aside(&self, fact: &Fact) -> bool {
+        let place = fact.file_name(NAME).and_then(|name| self.places.get(name));
+        place.is_some_and(|place| !self.is_compared(place))
+    }
+
+    /// The groups in which the steps write to such files.
+    pub(super) fn groups_set_aside(&self) -> BTreeSet<&String> {
+        let places = self.places.values().filter(|place| !self.is_compared(place));
+        let files = places.map(|place| &self.known[place]).filter(|known| !known.is_excluded);
+        files.map(|known| &known.group).collect()
+    }
+
+    fn change(&self, place: &Path, before: &FilesSnapshot) -> Change {
+        let old = before.get(place).unwrap_or(&self.known[place].original);
+
+        match (old, &self.current[place]) {
+            (_, None) => Change::Removed,
+            (None, Some(_)) => Change::Created,
+            (Some(old), Some(new)) if has_grown(old, new) => Change::Appended,
+            (Some(_), Some(_)) => Change::Rewritten,
+        }
+    }
+
+    fn is_compared(&self, place: &Path) -> bool {
+        let Some(known) = self.known.get(place) else { return false };
+        !known.is_excluded
+            && (known.is_included || !self.are_uses_known || self.uses.is_data(place))
+    }
+
     /// Starts afresh after the storage has been reset.
     pub(super) fn forget(&mut self) {
         self.current = FilesSnapshot::default();
     }
 
     pub(super) fn compares(&self, place: &Path) -> bool {
-        self.known.get(place).is_some_and(|known| known.is_compared)
-            && !self.ticks.contains_key(place)
+        self.is_compared(place) && !self.ticks.contains_key(place)
     }
 
     /// The names that `[races]` may refer to.
@@ -102,9 +166,9 @@ impl Files {
         ids: &'a Ids,
     ) -> impl Iterator<Item = (&'a PathBuf, Fact)> {
         self.current.iter().filter_map(|(place, new)| {
-            let Known { group, name, original, is_compared } = &self.known[place];
+            let Known { group, name, original, .. } = &self.known[place];
             let old = before.get(place).unwrap_or(original);
-            if !is_compared || old == new {
+            if old == new || !self.is_compared(place) {
                 return None;
             }
 
@@ -136,10 +200,21 @@ fn name_of(system: &System, place: &Path) -> String {
     labelled.as_deref().unwrap_or(place).display().to_string()
 }
 
-/// Logs, caches and sessions may rightly differ between two trials. A file has no schema to go by.
-fn is_compared(system: &System, group: &str, name: &str) -> bool {
-    let is_kept_apart = name.split('/').any(sounds_like_bookkeeping);
-    !system.races.ignores(group) && (!is_kept_apart || system.races.includes(group))
+fn has_time(file: &Row) -> bool {
+    let fact = Fact::new(FactKind::File, "", file, &Ids::default());
+    fact.values().any(|value| value.contains(MASKED))
+}
+
+/// Whether a file has only gained lines. A single line of JSON is not stored as a line.
+fn has_grown(old: &Row, new: &Row) -> bool {
+    let Some(Value::Array(lines)) = new.get("lines") else {
+        return old.get("lines").is_some_and(|lines| *lines == json!([]));
+    };
+
+    match old.get("lines") {
+        Some(Value::Array(earlier)) => lines.len() > earlier.len() && lines.starts_with(earlier),
+        _ => old.get("value") == lines.first(),
+    }
 }
 
 /// A database's data is compared through its server, even if a backup service mounts its files.

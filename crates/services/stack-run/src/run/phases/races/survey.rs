@@ -125,7 +125,8 @@ fn send_lists(
     }
 
     let unused = driver.database.set_bookkeeping_aside(driver.run.system, &driver.steps);
-    bookkeeping::forget(&mut driver.steps, &unused);
+    let files = &driver.database.files;
+    bookkeeping::forget(&mut driver.steps, &unused, |fact| files.is_set_aside(fact));
     Ok(times)
 }
 
@@ -164,6 +165,7 @@ fn send_step(
     step.sets_cookie |= user.has_new_cookie(&earlier);
     describe(driver, position, pass, id, &response);
     describe_resources(driver, position, id);
+    driver.database.files.note_step(&before.files, &driver.steps[position], &driver.ids);
     if pass > 0 {
         offers::follow(driver, user, offers, (position, id), &response)?;
     }

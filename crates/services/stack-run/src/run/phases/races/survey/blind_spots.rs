@@ -60,6 +60,12 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
             listed(&Vec::from_iter(logs))
         )
     }));
+    totals.not_tested.extend(database.files.groups_set_aside().into_iter().map(|group| {
+        format!(
+            "races in the logs, caches or sessions in {group}: to compare them, add it to \
+             `include` under [races]"
+        )
+    }));
 
     let tables = database.tables.iter().flat_map(Table::names);
     let names =

@@ -1,5 +1,7 @@
 //! Fills in what a step does, from the calls that it has just caused.
 
+use std::path::PathBuf;
+
 use serde_json::Value;
 use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::ids::CallId;
@@ -32,6 +34,9 @@ pub(super) fn describe(
     step.footprint.written.extend(written);
     step.calls = calls.len();
     describe_writes(system, database, step, &calls);
+    for read in calls.iter().filter(|call| call.is_file_operation() && !call.may_write()) {
+        shared_place(system, read).into_iter().for_each(|it| database.files.uses.note_read(it));
+    }
     step.name = request.kind.signature.to_string();
     step.duration = step.duration.max(request.ended.map_or(0, |it| it - request.sent));
     step.returns_json = serde_json::from_slice::<Value>(&response.body).is_ok();
@@ -76,7 +81,8 @@ fn describe_writes(system: &System, database: &Database, step: &mut Step, calls:
 
     for call in calls.iter().filter(|call| call.may_write() || call.class == CallClass::Opaque) {
         let is_plain_file = call.is_file_operation() && !call.is_sqlite_commit();
-        if is_plain_file && is_shared_and_compared(system, database, call) {
+        let place = shared_place(system, call).filter(|_| is_plain_file);
+        if place.is_some_and(|place| database.files.compares(&place)) {
             continue;
         }
         if let Some(store) = uncompared_store(system, database, call) {
@@ -118,10 +124,9 @@ pub(super) fn describe_resources(driver: &mut Driver<'_, '_>, position: usize, i
     }
 }
 
-fn is_shared_and_compared(system: &System, database: &Database, write: &Call) -> bool {
-    let container = system.program(write.from).container.as_ref();
-    let place = container.and_then(|container| container.place_of(write.resource.name().as_ref()));
-    place.is_some_and(|place| database.files.compares(&place))
+fn shared_place(system: &System, file_operation: &Call) -> Option<PathBuf> {
+    let container = system.program(file_operation.from).container.as_ref()?;
+    container.place_of(file_operation.resource.name().as_ref())
 }
 
 /// The store that a write goes to, unless the trials compare it directly.
