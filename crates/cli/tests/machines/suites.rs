@@ -76,7 +76,7 @@ fn a_parallel_suite_with_a_failing_test_leads_to_its_race() {
 fn an_update_only_changes_the_sessions_that_need_it() {
     let here = club("update");
     record(&here, "", "notes", 0, &["Saved 1 session with 3 requests"]);
-    let additions = "post = \"{app}/notes\" # Mine.\nretries = 0";
+    let additions = "post = \"{app}/notes\" # Mine.\nretries = 0 # Once.";
     let edited = edit(&here, "post = \"{app}/notes\"", additions);
 
     assert_eq!(record(&here, "", "notes notes", 0, &["are unchanged"]), edited);
@@ -92,7 +92,8 @@ fn an_update_only_changes_the_sessions_that_need_it() {
     write(&here, "v2", "");
     let replaced = record(&here, "", "notes bonus", 0, &["replaced POST /notes"]);
     let (start, end) = replaced.split_once("\"kind\"").expect(&replaced);
-    assert!(start.contains("# Mine.") && end.contains("retries = 0"), "{replaced}");
+    assert!(start.contains("/notes\" # Mine.\n"), "{replaced}");
+    assert!(end.contains("retries = 0 # Once.\n"), "{replaced}");
     assert!(end.ends_with(&longer[edited.len()..]) && !start.contains("milk"), "{replaced}");
 
     // A session with other edits is never replaced.

@@ -43,7 +43,7 @@ pub(super) struct Linked {
     pub(super) route: Route,
     pub(super) path: String,
     /// A hash of its method, target and body.
-    pub(super) content: u64,
+    pub(super) fingerprint: u64,
     pub(super) status: u16,
     pub(super) is_write: bool,
     /// Whether a list can repeat it.
@@ -65,12 +65,18 @@ pub(super) struct Linked {
     pub(super) user: Option<usize>,
     /// The values that it seems to have made up, and that its route never gets again.
     pub(super) new_ids: Vec<String>,
-    /// Each field and ID that it has from a response in which the ID has another name.
-    pub(super) renamed_ids: Vec<(String, String, usize)>,
+    pub(super) renamed_ids: Vec<RenamedId>,
     /// The names that it has given to something.
     names: Vec<String>,
     /// For a read, the writes whose results it is the first to show.
     news: Vec<usize>,
+}
+
+/// An ID that a request has from a response in which it has another name.
+pub(super) struct RenamedId {
+    pub(super) field: String,
+    pub(super) value: String,
+    pub(super) creator: usize,
 }
 
 /// What the second pass knows about the exchanges so far.
@@ -177,7 +183,7 @@ impl Linker {
         let has_succeeded = (200..400).contains(&exchange.response.status);
         self.requests.push(Linked {
             path: exchange.request.path().into(),
-            content: exchange.fingerprint(),
+            fingerprint: exchange.fingerprint(),
             status: exchange.response.status,
             is_write: exchange.is_write(),
             is_usable: !is_droppable && !is_reset && !is_moved,
@@ -239,7 +245,8 @@ impl Linker {
         let creators = self.creators.get(&sent.value)?.iter().filter(is_related);
         let creator = *creators.rev().find(is_other_route)?;
 
-        request.renamed_ids.push((sent.name.clone(), sent.value.clone(), creator));
+        let (field, value) = (sent.name.clone(), sent.value.clone());
+        request.renamed_ids.push(RenamedId { field, value, creator });
         Some(creator)
     }
 

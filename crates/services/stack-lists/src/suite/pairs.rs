@@ -45,8 +45,8 @@ impl Pair {
         let first = (second.saturating_sub(WINDOW)..second).rev().find(is_first)?;
 
         // Every write gets a double click anyway.
-        let Linked { user, content, .. } = &requests[first];
-        let is_repetition = *user == request.user && *content == request.content;
+        let Linked { user, fingerprint, .. } = &requests[first];
+        let is_repetition = *user == request.user && *fingerprint == request.fingerprint;
         (!is_repetition).then_some(Self { first, second })
     }
 

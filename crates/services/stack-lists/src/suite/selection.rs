@@ -156,9 +156,9 @@ impl<'a> Selection<'a> {
 
         let position = |member: &usize| candidate.members.iter().position(|it| it == member);
         for (request, member) in candidate.members.iter().enumerate() {
-            for (name, value, source) in &self.suite.requests[*member].renamed_ids {
-                let key = (request, name.clone(), value.clone());
-                hints.renamed_ids.extend(position(source).map(|source| (key, source)));
+            for id in &self.suite.requests[*member].renamed_ids {
+                let key = (request, id.field.clone(), id.value.clone());
+                hints.renamed_ids.extend(position(&id.creator).map(|creator| (key, creator)));
             }
         }
 

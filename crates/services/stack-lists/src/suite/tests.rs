@@ -1,5 +1,6 @@
 //! Made-up suites, and the sessions that they must be cut into.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
@@ -255,4 +256,32 @@ fn a_user_that_all_tests_share_does_not_make_a_session_long() {
     traffic.push(format!("POST /notes/1000/share|{admin}| => 200 => shares"));
 
     assert_eq!(candidates(&traffic, "POST /notes/*/share")[0], [0, 1_999, 2_000, 2_001]);
+}
+
+#[test]
+fn ten_thousand_requests_are_loaded_twice_and_reduced_to_short_sessions() {
+    let visit = |n: usize| {
+        let (email, token) = (format!(r#"{{"email":"u{n}@x.org"}}"#), format!("user{n:06}token"));
+        [
+            format!(r#"POST /users|{email} => 201|{{"token":"{token}"}} => users"#),
+            format!(r#"POST /carts|authorization: Bearer {token}| => 201|{{"id":{n}}} => carts"#),
+            format!("POST /carts/{n}/items|authorization: Bearer {token}| => 201 => items"),
+            format!("POST /carts/{n}/pay|authorization: Bearer {token}| => 200 => orders"),
+        ]
+    };
+    let traffic = Vec::from_iter((1..=2500).flat_map(visit));
+
+    let loads = Cell::new(0);
+    let load = &|position: usize| {
+        loads.set(loads.get() + 1);
+        exchange(&traffic[position])
+    };
+    let stop = &AtomicBool::new(false);
+    let suite = Suite::new(traffic.len(), load, stop).expect("nothing interrupts it");
+    let kinds = suite.kinds(Kinds::Writes);
+
+    assert_eq!(loads.get(), 20_000);
+    assert_eq!(kinds.len(), 4);
+    let mut candidates = kinds.iter().flat_map(|kind| &kind.candidates);
+    assert!(candidates.all(|candidate| candidate.members.len() <= 4));
 }

@@ -50,9 +50,18 @@ pub(super) struct SavedRequest {
     pub(super) header: Range<usize>,
     /// Its method and URL, with `*` for each placeholder.
     pub(super) route: String,
-    pub(super) comments: Vec<String>,
+    pub(super) comments: Vec<Comment>,
+    /// Where the value of each of its keys ends.
+    pub(super) value_ends: BTreeMap<String, usize>,
     /// Where each of its `SETTINGS` is, and its line without a comment.
     pub(super) settings: BTreeMap<String, (Range<usize>, String)>,
+}
+
+#[derive(PartialEq, Eq)]
+pub(super) struct Comment {
+    pub(super) text: String,
+    /// The key whose value it follows on the same line.
+    pub(super) key: Option<String>,
 }
 
 impl<'a> SavedList<'a> {
@@ -165,7 +174,8 @@ impl SavedRequest {
         let settings = settings.collect();
 
         let comments = comments(text, &lines, request);
-        Self { lines, header, route, comments, settings }
+        let value_ends = fields(request).map(|(key, it)| (key.to_owned(), it.span().end)).collect();
+        Self { lines, header, route, comments, value_ends, settings }
     }
 
     /// Whether it has something that only its owner can have written.
@@ -210,7 +220,7 @@ fn line_end(text: &str, position: usize) -> usize {
 }
 
 /// The comments in a request's lines, whether they have a line to themselves or not.
-fn comments(text: &str, lines: &Range<usize>, request: &Spanned<DeValue<'_>>) -> Vec<String> {
+fn comments(text: &str, lines: &Range<usize>, request: &Spanned<DeValue<'_>>) -> Vec<Comment> {
     let mut spans = Vec::new();
     collect_spans(request, &mut spans);
 
@@ -218,13 +228,13 @@ fn comments(text: &str, lines: &Range<usize>, request: &Spanned<DeValue<'_>>) ->
     let rests = text[lines.clone()].split_inclusive('\n').map(|line| {
         let end = start + line.len();
         let earlier = spans.iter().filter(|span| span.start < end).map(|span| span.end);
-        let rest = &text[earlier.max().unwrap_or(0).clamp(start, end)..end];
+        let rest_start = earlier.max().unwrap_or(0).clamp(start, end);
         start = end;
-        rest.trim()
-    });
 
-    let is_owners = |rest: &&str| rest.starts_with('#');
-    rests.filter(is_owners).map(|comment| format!("{comment}\n")).collect()
+        let key = fields(request).find(|(_, value)| value.span().end == rest_start);
+        Comment { text: text[rest_start..end].trim().into(), key: key.map(|(key, _)| key.into()) }
+    });
+    rests.filter(|rest| rest.text.starts_with('#')).collect()
 }
 
 /// Finds the fields that `--secret` has moved out, also in a body that is written as a string.

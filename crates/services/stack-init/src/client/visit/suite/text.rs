@@ -12,7 +12,7 @@ use splitbrain_stack_model::config::secrets::env_file;
 use splitbrain_stack_model::messages::http::placeholders;
 use splitbrain_stack_run::output::redacted;
 
-use super::saved::{SavedList, SavedRequest, SavedSession};
+use super::saved::{Comment, SavedList, SavedRequest, SavedSession};
 
 /// What the list lacks.
 #[derive(Default)]
@@ -145,16 +145,33 @@ impl Editor<'_> {
 
         let pairs = old.and_then(|old| successors(old, &new));
         for (old, new) in pairs.into_iter().flatten() {
-            let comments = old.comments.iter().filter(|it| !new.comments.contains(it));
-            edits.push((new.header.start..new.header.start, comments.cloned().collect()));
-
-            for (key, (_, line)) in &old.settings {
-                let own = new.settings.get(key).map(|(lines, _)| lines.clone());
-                edits.push((own.unwrap_or(new.lines.end..new.lines.end), line.clone()));
-            }
+            edits.extend(additions(old, new));
         }
         Ok(apply(&text, edits))
     }
+}
+
+/// The edits that give a new request the settings and comments of an old one.
+fn additions(old: &SavedRequest, new: &SavedRequest) -> Vec<Edit> {
+    let mut settings = old.settings.clone();
+    let mut edits = Vec::new();
+
+    for Comment { text, key } in old.comments.iter().filter(|it| !new.comments.contains(it)) {
+        let setting = key.as_ref().and_then(|key| settings.get_mut(key));
+        let value_end = key.as_ref().and_then(|key| new.value_ends.get(key));
+
+        match (setting, value_end) {
+            (Some((_, line)), _) => *line = format!("{} {text}\n", line.trim_end()),
+            (None, Some(&end)) => edits.push((end..end, format!(" {text}"))),
+            (None, None) => edits.push((new.header.start..new.header.start, format!("{text}\n"))),
+        }
+    }
+
+    for (key, (_, line)) in settings {
+        let own = new.settings.get(&key).map(|(lines, _)| lines.clone());
+        edits.push((own.unwrap_or(new.lines.end..new.lines.end), line));
+    }
+    edits
 }
 
 /// Whether a new session has a place for everything that the owner has added to an old one.

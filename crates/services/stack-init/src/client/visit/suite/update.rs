@@ -191,13 +191,8 @@ impl<'a> Update<'a> {
             let results = self.replay_text(&text, stop)?;
 
             let mut culprits = BTreeMap::new();
-            for (origin, result) in origins.into_iter().zip(results) {
-                // On fresh data, a session may do what an earlier candidate had already done.
-                if let Origin::Added(new) = origin {
-                    self.added[new].coverage.extend(&result.coverage);
-                }
-
-                let Some(difference) = result.difference else { continue };
+            for (&origin, result) in origins.iter().zip(&results) {
+                let Some(difference) = &result.difference else { continue };
                 let (name, expected_passes) = match origin {
                     Origin::Added(new) => {
                         let Session { route, is_repeatable, .. } = &self.added[new];
@@ -210,12 +205,13 @@ impl<'a> Update<'a> {
                 };
 
                 if difference.pass <= expected_passes {
-                    let blamed = self.culprits(origin, &difference).into_iter();
+                    let blamed = self.culprits(origin, difference).into_iter();
                     culprits.extend(blamed.map(|new| (new, (name.clone(), difference.clone()))));
                 }
             }
 
             if culprits.is_empty() {
+                self.add_coverage(&origins, &results);
                 break;
             }
             for (new, (victim, difference)) in culprits.into_iter().rev() {
@@ -230,6 +226,15 @@ impl<'a> Update<'a> {
             }
         }
         Ok(dropped)
+    }
+
+    /// On fresh data, a session may do what an earlier candidate had already done.
+    fn add_coverage(&mut self, origins: &[Origin], results: &[SessionResult]) {
+        for (origin, result) in origins.iter().zip(results).filter(|(_, it)| it.works()) {
+            if let Origin::Added(new) = origin {
+                self.added[*new].coverage.extend(&result.coverage);
+            }
+        }
     }
 
     /// The new sessions to give up because a session has failed in the company of the others.
