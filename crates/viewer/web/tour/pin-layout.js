@@ -28,7 +28,9 @@ export function makeSlots(figure, links) {
     homeBlock === home && neighbours.includes(blockOf(link));
 
   const distant = links.filter(link => !isAdjacent(link));
-  if (distant.length === 0) return [home];
+  // Beside a prediction, the paragraph after it would give away the answer.
+  const hasPrediction = figure.querySelector('[data-figure] > blockquote');
+  if (distant.length === 0 && hasPrediction) return [home];
 
   const linking = new Set(links.map(blockOf));
   const sides = spans(homeBlock, linking).flatMap(pin);

@@ -29,7 +29,7 @@ export class SharedFigure {
     }
 
     this.#follow();
-    const resizes = new ResizeObserver(() => requestAnimationFrame(() => this.#reserveRoom()));
+    const resizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()));
     resizes.observe(this.carrier);
     for (const type of ['scroll', 'resize']) addEventListener(type, () => this.#follow());
     addEventListener('toggle', () => this.#follow(), { capture: true });
@@ -86,10 +86,13 @@ export class SharedFigure {
     }
   }
 
-  /** Slots further down can change their height without moving what the reader sees. */
-  #reserveRoom() {
+  #resized() {
     const height = this.carrier.offsetHeight;
-    for (const slot of this.#snapshots.keys()) {
+    for (const [slot, snapshot] of this.#snapshots) {
+      // A snapshot may still show the placeholder.
+      if (!snapshot.hidden) copyInto(snapshot, this.carrier);
+
+      // A slot further down can change its height without moving what the reader sees.
       const isAhead = slot.getBoundingClientRect().top > innerHeight;
       const isFree = slot === this.#current || isAhead;
       if (isFree && height > 0) slot.style.setProperty('--height', `${height}px`);
