@@ -68,15 +68,18 @@ const cross = ({ x, y }, size) => svg('path', {
 
 /** @param {Point} point @param {boolean} isDown @param {boolean} isPoisonous */
 function drawTenant(point, isDown, isPoisonous) {
-  const centre = { cx: point.x, cy: point.y };
-  if (isPoisonous) return svg('circle', { ...centre, r: 7, class: 'poison' });
-  return isDown ? cross(point, 4) : svg('circle', { ...centre, r: 5, class: 'tenant' });
+  if (isDown && !isPoisonous) return cross(point, 4);
+
+  const { x, y } = point;
+  return svg('g', { class: isPoisonous ? 'poison' : 'tenant' },
+    svg('circle', { cx: x, cy: y - 3.5, r: 3 }),
+    svg('path', { d: `M${x - 5.5} ${y + 6}a5.5 5.5 0 0 1 11 0z` }));
 }
 
 /** @param {Fleet} fleet @param {number} width */
 function drawRouter({ isRouterUp }, width) {
   return svg('g', { class: isRouterUp ? 'router' : 'router down' },
-    svg('rect', { x: LEFT + 2, y: ROUTER_Y, width: width - LEFT - 4, height: 22, rx: 11 }),
+    svg('rect', { x: LEFT + 2, y: ROUTER_Y, width: width - LEFT - 4, height: 22, rx: 6 }),
     label((LEFT + width) / 2, ROUTER_Y + 16, isRouterUp ? 'Router: tenant → cell' : 'Router down'));
 }
 

@@ -31,8 +31,7 @@ export function mount() {
   /** @type {Setup} */
   const setup = { cellCount: 1, inWaves: false, accident: 'none' };
   const scene = new Scene(HEIGHT);
-  const goal = new Goal('cells',
-    `Your goal: limit an accident to ${TARGET} tenants. Can you do it for all three?`);
+  const goal = new Goal('cells', `Your goal: limit an accident to ${TARGET} tenants.`);
   const status = new Status();
   const cost = h('p', { className: 'muted' });
 
@@ -51,14 +50,21 @@ export function mount() {
       (width, progress) => drawAccident(states, width, progress), 800 * Math.sqrt(steps));
   }
 
+  const waves = toggle('Deploy in waves', setup.inWaves, inWaves => update({ inWaves }));
+  const accidents = picker('Accident', LABELS, setup.accident, accident => update({ accident }));
+  const [, ...laterAccidents] = accidents.children;
+  for (const control of [waves, ...laterAccidents]) {
+    control.setAttribute('data-from', 'the-blast-radius');
+  }
+
   update({});
   return card('cells', 'Contain the damage',
     goal,
     row(
       picker('Number of cells', SIZES, setup.cellCount, cellCount => update({ cellCount })),
-      toggle('Deploy in waves', setup.inWaves, inWaves => update({ inWaves }))),
+      waves),
     scene.element,
     cost,
-    picker('Accident', LABELS, setup.accident, accident => update({ accident })),
+    accidents,
     status.element);
 }

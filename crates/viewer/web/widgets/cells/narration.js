@@ -23,7 +23,7 @@ export function describeCost(fleet, inWaves) {
 /** @param {Accident} accident @param {Fleet} fleet @returns {[string, '' | 'good' | 'bad']} */
 export function narrate(accident, fleet) {
   if (accident === 'none') {
-    return ['Every cell runs in two regions, with a spare server in each. Pick an accident.', ''];
+    return ['Every cell runs in two regions, with a spare server in each. Cause an accident.', ''];
   }
   const down = tenantsDown(fleet).length;
   const damage = down === TENANTS ? `All ${TENANTS} tenants are down.`

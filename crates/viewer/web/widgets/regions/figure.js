@@ -22,8 +22,7 @@ export function mount() {
   /** @type {Setup} */
   const setup = { policy: 'lastWriter', bobClicksAt: 60, isEastCutOff: false };
   const scene = new Scene(HEIGHT);
-  const goal = new Goal('regions',
-    'Your goal: get one seat confirmed for both Alice and Bob. Try it under each policy.');
+  const goal = new Goal('regions', 'Your goal: get one seat confirmed for both Alice and Bob.');
   const status = new Status();
   const delay = h('span', { className: 'delay' });
 
@@ -40,14 +39,19 @@ export function mount() {
 
   const slider = h('input', { type: 'range', min: 0, max: 80, step: 10, value: setup.bobClicksAt });
   slider.addEventListener('input', () => update({ bobClicksAt: slider.valueAsNumber }, 0));
+
+  const policies = picker('Policy', POLICIES, setup.policy, policy => update({ policy }));
+  const cut = toggle('Cut off the east', false, isEastCutOff => update({ isEastCutOff }));
+  for (const control of [policies, cut]) control.dataset.from = 'three-policies';
+
   update({}, 0);
   return card('regions', 'One seat, two regions',
     goal,
-    picker('Policy', POLICIES, setup.policy, policy => update({ policy })),
+    policies,
     scene.element,
     row(
       h('label', null, delay, slider),
-      toggle('Cut off the east', false, isEastCutOff => update({ isEastCutOff })),
+      cut,
       button('Replay', () => update({}))),
     status.element);
 }

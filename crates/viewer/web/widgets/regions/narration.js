@@ -9,7 +9,7 @@ export function narrate({ policy, isEastCutOff }, { clicks, lost }) {
   if (lost.length > 0) {
     const when = isEastCutOff ? 'When the links returned' : 'When the copies crossed';
     return [`Both regions saw a free seat and confirmed it. ${when}, Bob’s booking overwrote `
-      + `${lost[0]}’s, and nobody got an error. Try another policy.`, 'bad'];
+      + `${lost[0]}’s, and nobody got an error.`, 'bad'];
   }
   if (policy === 'lastWriter') {
     return ['Alice’s booking reached the west before Bob clicked, so he was turned away. '

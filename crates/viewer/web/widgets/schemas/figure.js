@@ -17,7 +17,7 @@ export function mount() {
   let pipeline = start('add');
   const scene = new Scene(HEIGHT);
   const goal = new Goal('schemas',
-    'Pick a change. Your goal: get both services and the queue to v2 without a wrong bill.');
+    'Your goal: get both services and the queue to v2 without a wrong bill.');
   const status = new Status();
   const score = h('span', { className: 'muted' });
   /** @type {(side: Side, name: string) => HTMLElement} */
@@ -39,10 +39,13 @@ export function mount() {
       (width, progress) => drawPipeline(next, width, progress), wasBilled ? MOVE_MS : 0);
   }
 
+  const changes = picker('Change to the schema', CHANGES, 'add', change => show(start(change)));
+  changes.dataset.from = 'other-changes';
+
   show(pipeline);
   return card('schemas', 'Change a field while orders are queued',
     goal,
-    picker('Change to the schema', CHANGES, pipeline.change, change => show(start(change))),
+    changes,
     h('div', { className: 'upgrades' }, checkout, billing),
     scene.element,
     row(
