@@ -78,7 +78,7 @@ test("the second task starts without the first one's slider, and needs its own v
   await tasks.next();
   assert.deepEqual([tasks.player.play.set, tasks.reminder], [{}, '']);
 
-  // Its result says that almost no goodput is lost, but a single shard loses a third.
+  // Its result says that almost no more requests fail, but with a single shard many do.
   await slide(tasks, { shards: 1 });
   assert.equal(tasks.showsResult, false);
 

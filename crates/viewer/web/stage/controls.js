@@ -127,9 +127,13 @@ export async function alter(player, changes, bug) {
   if (player.film.header.load && !player.isPlaying && !player.error) player.seek(Infinity);
 }
 
-/** How a slider shows a value, such as "20ms". @type {(value: number, unit: string) => string} */
-export const sliderWords = (value, unit) =>
-  unit === 'switch' ? ['off', 'on'][value] : `${value}${unit}`;
+/**
+ * How a slider shows a value, such as "20ms".
+ * @type {(film: Film, slider: Pick<Slider, 'label' | 'unit'>, value: number) => string}
+ */
+export const sliderWords = ({ lesson }, { label, unit }, value) =>
+  lesson.say(`slider ${label} ${value}`) ??
+  (unit === 'switch' ? ['off', 'on'][value] : `${value}${unit}`);
 
 /**
  * A slider holds for the whole run. `undefined` stands for the value of the script.
@@ -138,7 +142,7 @@ export const sliderWords = (value, unit) =>
  */
 function slider(player, { label, min, max, step, unit, usual }, read, write) {
   const shown = h('span', { 'aria-hidden': 'true' });
-  const words = () => sliderWords(input.valueAsNumber, unit);
+  const words = () => sliderWords(player.film, { label, unit }, input.valueAsNumber);
   const tell = () => set(shown, 'textContent', (input.ariaValueText = words()));
   const input = h('input', {
     type: 'range',

@@ -46,7 +46,8 @@ export class Gestures {
         const select = () => (node === undefined ? choice.message(flight) : choice.node(node));
         return { ...gesture, place, label: `Select ${what}`, select };
       }
-      return player.canMove && gesture.moves.length ? { ...gesture, place } : [];
+      const label = place.label ?? gesture.label;
+      return player.canMove && gesture.moves.length ? { ...gesture, label, place } : [];
     });
   }
 
@@ -100,7 +101,8 @@ export class Gestures {
   }
 
   /** @type {(place: Place, tool: Tool) => Omit<Gesture, 'place'> | undefined} */
-  #gesture({ node, flight, link, timer, writeTo }, tool) {
+  #gesture({ node, flight, link, timer, writeTo, act }, tool) {
+    if (act) return act;
     const { player } = this,
       { film, time } = player;
     if (flight) {

@@ -17,7 +17,7 @@ export function leftovers(player, task) {
   const wanted = goals.filter(([kind]) => kind === 'set').map(([, words]) => headed(words)[0]);
   const steps = movedSliders(player)
     .filter(({ name }) => !wanted.includes(name))
-    .map(({ label, usual, unit }) => `put ${label} back to ${sliderWords(usual, unit)}`);
+    .map(slider => `put ${slider.label} back to ${sliderWords(film, slider, slider.usual)}`);
 
   const isAboutBug = goals.some(([kind]) => kind === 'bug');
   if (bug !== piece.plant && !isAboutBug) steps.push('put the bug switch back');

@@ -25,9 +25,16 @@ const LOADERS = {
   cards: async () => (await import('./views/cards.js')).cards,
   rows: async () => (await import('./views/rows.js')).rows,
   triangle: async () => (await import('./views/triangle.js')).triangle,
+  'one-server': async () => (await import('./views/one-server.js')).oneServer,
   'hash-ring': async () => (await import('./views/hash-ring.js')).hashRing,
   'merkle-trees': async () => (await import('./views/trees.js')).merkleTrees,
   'prefix-tree': async () => (await import('./views/trees.js')).prefixTree,
+  storage: async () => (await import('./views/storage.js')).storage,
+  votes: async () => (await import('./views/votes.js')).votes,
+  duel: async () => (await import('./views/duel.js')).duel,
+  controllers: async () => (await import('./views/controllers.js')).controllers,
+  'hot-key': async () => (await import('./views/hot-key.js')).hotKey,
+  'moving-shard': async () => (await import('./views/moving-shard.js')).movingShard,
   shuffle: async () => (await import('./views/shuffle.js')).shuffle,
   'all-reduce': async () => (await import('./views/all-reduce.js')).allReduce,
   window: async () => (await import('./views/window.js')).slidingWindow,
@@ -117,7 +124,7 @@ export function scenery(
     if (!Object.hasOwn(views, name)) throw new Error(`there is no view "${name}"`);
     return views[name]({ ...setting, args });
   });
-  const whole = load ? underLoad(setting, load) : parts.length ? stack(parts) : cluster(setting);
+  const whole = parts.length ? stack(parts) : load ? underLoad(setting, load) : cluster(setting);
   const names = namesIn(film),
     height = whole.height + 4;
   return {

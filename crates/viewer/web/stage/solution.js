@@ -29,8 +29,8 @@ export function solution(film, { clicks }) {
     if (name === 'Plant a bug') return [{ kind: 'bug', name: value }];
     if (value !== undefined) return [{ kind: 'slider', name, value }];
     if (BUTTONS.includes(click)) return [{ kind: 'button', name }];
-    if (/^((Crash|Restart|Time out|Write to) |(Cut|Repair) .*–)/.test(click))
-      return [{ kind: 'target', name }];
+    if (/^((Crash|Restart|Press|Time out|Write to) |(Cut|Repair) .*–)/.test(click))
+      return [{ kind: 'target', name: name.replace(/^Press /, '') }];
     if (click.startsWith('Drop from '))
       return [{ kind: 'target', name: `Drop the message ${click.slice(5)} to ${names[node]}` }];
     if (!names.includes(click)) {

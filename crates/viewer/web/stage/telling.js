@@ -96,7 +96,7 @@ function movesInWords({ play: { moves }, time, film }) {
     const text = node
       ? `send “${visible(requestLabel(film, request) || request, 30)}” to ${node}`
       : PHRASES.reduce((it, [from, to]) => it.replace(from, to), move);
-    return visible(film.lesson.words(text), 60);
+    return visible(film.lesson.say(`move ${move}`) ?? film.lesson.words(text), 60);
   };
   return [...times].map(at => {
     const all = moves.flatMap(([it, move]) => (it === at ? move : []));

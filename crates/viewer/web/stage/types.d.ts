@@ -60,6 +60,8 @@ interface Header {
   end: number;
   /** Whether the run was only stopped at its end. */
   goes_on?: boolean;
+  /** The node that ran, with its planted bug, such as `resharding/two-owners`. */
+  node?: string;
   /** The time at which the script ends. */
   told?: number;
   moved?: number | null;
@@ -262,6 +264,10 @@ interface Place {
   link?: Sides;
   timer?: { node: number; kind: string };
   writeTo?: number;
+  /** An action that only this view has, such as deleting a pod. */
+  act?: Omit<Gesture, 'place'>;
+  /** Replaces the usual name of the action, such as "Crash S1". */
+  label?: string;
   /** A click gives the key this value. If the mark `slides`, its value runs from 0 to 1. */
   mark?: { key: string; value: number; label: string; slides?: boolean };
 }

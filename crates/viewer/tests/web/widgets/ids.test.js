@@ -82,35 +82,45 @@ onEachDevice('ids', widget => {
   }
   const count = selector => widget.page.run(`${part()}.querySelectorAll('${selector}').length`);
 
-  test('the reader causes all three problems', async () => {
-    await press('UUIDv4', 'Take');
-    await widget.shows('the shards share the inserts');
-    assert.equal(await count('.met'), 0);
-    await press('Auto-increment', 'Take');
+  const controls = () => widget.page.run(`[...${part()}.querySelectorAll('button')]
+    .filter(it => it.checkVisibility()).map(it => it.textContent)`);
+
+  test('the reader causes the three problems in turn', async () => {
+    assert.deepEqual(await controls(), ['Take 8 orders', 'Next challenge']);
+    assert.equal(await count('.shard, .layout'), 0);
+    await press('Take');
     await widget.shows('4 IDs were issued twice');
-    assert.equal(await count('.met'), 1);
+
+    await press('Next', 'Take');
+    await widget.shows('the shards share the inserts');
+    assert.ok(!(await controls()).includes('Shard by hash'));
     await press('UUIDv7', 'Take');
     await widget.shows('Shard 48 inserts', '.hot');
-    await press('Snowflake', 'Take', 'Set B', 'Take');
+    await press('Shard by hash', 'Take');
+    await widget.shows('the shards share the inserts');
+
+    await press('Next', 'Take', 'Set B', 'Take');
     await widget.shows('B lived through the same milliseconds');
-    assert.deepEqual([await count('.met'), await count('.id.duplicate')], [3, 8]);
+    assert.equal(await widget.text('.done-mark'), '✓ Done');
+    assert.equal(await count('.id.duplicate'), 8);
     await widget.checkAccessibility();
   });
 
   test('the switches fix the hot shard and the duplicates, by keyboard too', async () => {
+    await press('Next', 'Next', 'All controls');
     await press('Snowflake', 'Check the clock', 'Shard by hash', 'Take');
     await widget.shows('the shards share the inserts');
     await widget.page.press('Tab');
     await widget.page.press('Enter');
     await press('Take');
     await widget.shows('B rejected 2 orders');
-    assert.equal(await count('.met'), 0);
+    assert.equal(await widget.text('.done-mark'), '');
   });
 
   test('each order travels to its shard', async () => {
     await widget.page.send('Emulation.setEmulatedMedia', { features: [] });
     await widget.page.send('Animation.setPlaybackRate', { playbackRate: 0 });
-    await press('Take');
+    await press('Next', 'Take');
     assert.equal(await widget.page.run('document.getAnimations().length'), 8);
   });
 });

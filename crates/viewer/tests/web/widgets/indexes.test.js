@@ -64,34 +64,39 @@ onEachDevice('indexes', widget => {
   async function press(...names) {
     for (const name of names) await widget.press(name);
   }
-  const goalsMet = () => widget.page.run(`${part()}.querySelectorAll('.met').length`);
+  const progress = () => widget.text('.done-mark');
 
-  test('the reader causes all three problems', async () => {
+  test('the reader causes each problem, and then gets its remedy', async () => {
     await press('Log in Ann');
     await widget.shows('Found Ann in 5 ms');
-    assert.equal(await goalsMet(), 0);
+    assert.deepEqual([await progress(), await widget.text('.actions')], ['', 'Log in Ann']);
     await press('Slow shard 2', 'Log in Ann');
     await widget.shows('Ann waited 800 ms for a shard that had nothing');
-    await press('Global, updated', 'Log in Ann');
+    await press('Global index', 'Log in Ann');
     await widget.shows('Found Ann in 5 ms');
-    await press('Sign up Fay', 'Log in Fay');
+
+    await press('Next', 'Sign up Fay', 'Log in Fay');
     await widget.shows('but Fay has signed up');
-    await press('Sign up Fay');
+    await press('Update the index', 'Log in Fay');
+    await widget.shows('Found Fay');
+
+    await press('Next', 'Sign up Fay', 'Sign up Fay');
     await widget.shows('Fay has 2 accounts');
-    assert.equal(await goalsMet(), 3);
+    assert.equal(await progress(), '✓ Done');
     await widget.checkAccessibility();
-    await press('Update the index');
-    await widget.shows('fay@→5,6');
-    await press('Start over', 'Log in Fay');
-    await widget.shows('hasn’t signed up yet');
+    await press('Use a transaction', 'Sign up Fay', 'Sign up Fay');
+    await widget.shows('That email is taken');
   });
 
   test('a transaction keeps the email unique, by keyboard too', async () => {
-    await press('Global, in a', 'Slow shard 3', 'Sign up Fay');
+    await press('Next', 'Next', 'All controls', 'Global, in a', 'Slow shard 3', 'Sign up Fay');
     await widget.shows('Fay signed up in 1600 ms');
     await widget.page.press('Enter');
     await widget.shows('That email is taken');
-    assert.equal(await goalsMet(), 0);
+    assert.equal(await progress(), '');
+
+    await press('Start over', 'Log in Fay');
+    await widget.shows('hasn’t signed up yet');
   });
 
   test('requests travel, and a later action replaces an unfinished one', async () => {
@@ -100,7 +105,7 @@ onEachDevice('indexes', widget => {
     await page.send('Animation.setPlaybackRate', { playbackRate: 0 });
     await press('Log in Ann');
     assert.equal(await page.run(`${part()}.querySelectorAll('.token').length`), 4);
-    await press('Sign up Fay');
+    await press('Next', 'Sign up Fay');
     await page.send('Animation.setPlaybackRate', { playbackRate: 10 });
     await widget.shows('Fay signed up', '.status');
   });

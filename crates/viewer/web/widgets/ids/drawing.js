@@ -5,11 +5,12 @@ import { format, hasClock, width } from './schemes.js';
 
 /** @import { Order, Shop } from './model.js' */
 /** @import { Field, Scheme } from './schemes.js' */
+/** @typedef {{ hasBits: boolean, hasShards: boolean }} Parts What to draw besides the servers. */
 /** @typedef {[percent: number, pixels: number]} Point */
 
 const BITS_HEIGHT = 16;
 const SERVER_TOP = 44;
-const SERVER_HEIGHT = 156;
+const SERVER_HEIGHT = 160;
 const LINES = 8;
 const LINE_HEIGHT = 15.5;
 const SHARD_TOP = 256;
@@ -24,16 +25,21 @@ const serverCenter = server => 25 + 50 * server;
 /** @param {number} shard */
 const shardCenter = shard => (shard + 0.5) * SHARD_PERCENT;
 
-/** @param {Shop} shop */
-export function drawing(shop) {
-  const label = 'The bits of an ID, two servers and four shards';
-  const height = SHARD_TOP + SHARD_HEIGHT + 18;
-  return svg('svg', { width: '100%', height, role: 'group', 'aria-label': label },
-    layout(shop.scheme, shop.orders.at(-1)?.id),
-    paths(shop.orders.slice(-LINES)),
-    shop.servers.map((_, server) => serverBox(shop, server)),
-    shop.inserts.map((_, shard) => shardBox(shop, shard)),
-    axis(shop.settings.isHashed ? 'hashes' : 'IDs'));
+/** @type {(shop: Shop, parts: Parts) => SVGElement} */
+export function drawing(shop, { hasBits, hasShards }) {
+  const top = hasBits ? 0 : SERVER_TOP - 2;
+  const bottom = hasShards ? SHARD_TOP + SHARD_HEIGHT + 18 : SERVER_TOP + SERVER_HEIGHT + 2;
+  const label = hasShards ? 'Two servers above four shards' : 'Two servers and their order IDs';
+
+  return svg('svg', { width: '100%', height: bottom - top, role: 'group', 'aria-label': label },
+    hasBits && layout(shop.scheme, shop.orders.at(-1)?.id ?? shop.oldIds.at(-1)),
+    svg('g', { transform: `translate(0 ${-top})` },
+      shop.servers.map((_, server) => serverBox(shop, server))),
+    hasShards && [
+      paths(shop.orders.slice(-LINES)),
+      shop.inserts.map((_, shard) => shardBox(shop, shard)),
+      axis(shop.settings.isHashed ? 'hashes' : 'IDs'),
+    ]);
 }
 
 /** Sends each order to its shard. @type {(picture: SVGElement, orders: Order[]) => void} */
@@ -86,34 +92,36 @@ const paths = orders => orders.map(({ server, shard }) => svg('line', {
 }));
 
 /** @type {(shop: Shop, server: number) => SVGElement} */
-function serverBox({ scheme, servers, orders }, server) {
+function serverBox({ scheme, servers, orders, oldIds }, server) {
   const x = serverCenter(server);
   const { clockMs } = servers[server];
   const repeated = new Set(orders.filter(order => order.isDuplicate).map(order => order.id));
-  const recent = orders.filter(order => order.server === server).slice(-LINES);
+  const old = oldIds.filter((_, nth) => nth % servers.length === server).slice(-LINES / 2);
+  const added = orders.filter(order => order.server === server).map(order => order.id);
+  const recent = [...old, ...added].slice(-LINES);
   const clock = svg('tspan', { class: clockMs < servers[0].clockMs ? 'clock behind' : 'clock' },
     ` · ${new Date(clockMs).toISOString().slice(11, -1)}`);
   return svg('g', { class: 'server' },
-    svg('rect', { x: `${x - 24.4}%`, y: SERVER_TOP, width: '48.8%', height: SERVER_HEIGHT, rx: 8 }),
+    svg('rect', { x: `${x - 24.4}%`, y: SERVER_TOP, width: '48.8%',
+      height: SERVER_HEIGHT, rx: 14 }),
     svg('text', { x: `${x}%`, y: SERVER_TOP + 19, class: 'name' },
       `Server ${'AB'[server]}`, hasClock(scheme) && clock),
-    !recent.length && text([x, SERVER_TOP + 88], 'No new orders yet', 'label'),
-    recent.map(({ id }, line) => idLine([x, SERVER_TOP + 38 + line * LINE_HEIGHT],
-      format(scheme, id), repeated.has(id))));
+    recent.map((id, line) => idLine([x, SERVER_TOP + 40 + line * LINE_HEIGHT],
+      format(scheme, id), repeated.has(id), old.includes(id))));
 }
 
 /**
  * A phone has no room for a whole UUID, so the stylesheet hides its end there.
- * @type {(point: Point, id: string, isRepeated: boolean) => SVGElement}
+ * @type {(point: Point, id: string, isRepeated: boolean, isOld: boolean) => SVGElement}
  */
-function idLine([x, y], id, isRepeated) {
+function idLine([x, y], id, isRepeated, isOld) {
   const isLong = id.length > 20;
   const content = isLong
     ? [id.slice(0, 18), svg('tspan', { class: 'optional' }, id.slice(18)),
       svg('tspan', { class: 'ellipsis' }, '…')]
     : id;
-  return svg('text', { x: `${x}%`, y, class: isRepeated ? 'id duplicate' : 'id' },
-    content, isRepeated && ' ✗');
+  const classes = ['id', isRepeated && 'duplicate', isOld && 'old'].filter(Boolean).join(' ');
+  return svg('text', { x: `${x}%`, y, class: classes }, content, isRepeated && ' ✗');
 }
 
 /** A shard fills up with its share of the inserts. @param {Shop} shop @param {number} shard */
@@ -123,7 +131,7 @@ function shardBox(shop, shard) {
   const level = count && SHARD_HEIGHT * count / shop.orders.length;
   const box = (/** @type {number} */ height, /** @type {string} */ className) => svg('rect', {
     x: `${x - SHARD_PERCENT / 2 + 0.6}%`, y: SHARD_TOP + SHARD_HEIGHT - height,
-    width: `${SHARD_PERCENT - 1.2}%`, height, rx: 4, class: className,
+    width: `${SHARD_PERCENT - 1.2}%`, height, class: className,
   });
   return svg('g', { class: count && hasHotShard(shop) ? 'shard hot' : 'shard' },
     box(level, 'level'),

@@ -75,7 +75,8 @@ export class Shop {
     this.settings = settings;
     this.scheme = SCHEMES[settings.scheme];
     this.servers = [new Server(this.scheme, 1), new Server(this.scheme, 2)];
-    const keys = this.#oldIds().map(id => this.#key(id)).sort((a, b) => Number(a - b));
+    this.oldIds = this.#takeOldOrders();
+    const keys = this.oldIds.map(id => this.#key(id)).sort((a, b) => Number(a - b));
     /** The lowest key of each shard but the first. */
     this.splits = keys.filter((_, rank) => rank > 0 && rank % (OLD_ORDERS / SHARD_COUNT) === 0);
     // The second server began as a clone of the first.
@@ -117,7 +118,7 @@ export class Shop {
   }
 
   /** The first server took one order a minute until the start. */
-  #oldIds() {
+  #takeOldOrders() {
     const [server] = this.servers;
     server.clockMs -= OLD_ORDERS * 60_000;
     return Array.from({ length: OLD_ORDERS }, () => {

@@ -5,9 +5,9 @@ import { BATCH_MS, hasHotShard } from './model.js';
 /** @typedef {[headline: string, detail: string, tone?: 'good' | 'bad']} Explanation */
 
 export const GOALS = {
-  duplicate: 'Issue one ID twice',
-  hot: 'Send every UUID to one shard',
-  snowflake: 'Issue one Snowflake ID twice',
+  duplicate: 'You have split the database in two. Give two orders the same ID.',
+  hot: 'UUIDs never repeat. Send every new order to one shard.',
+  snowflake: 'Each server has its own number. Make one repeat an ID anyway.',
 };
 
 const INTRODUCTIONS = {
@@ -21,9 +21,13 @@ const INTRODUCTIONS = {
 export const STEPPED_BACK = [`B’s clock stepped back ${BATCH_MS} ms.`,
   'A time server can do that to a clock that runs fast. Take some more orders.'];
 
-/** @type {(settings: Settings) => Explanation} */
-export const introduce = ({ scheme, isHashed }) => [INTRODUCTIONS[scheme],
-  `Each shard owns a range of ${isHashed ? 'hashes' : 'IDs'}, with a quarter of the old orders.`];
+/** @type {(settings: Settings, hasShards: boolean) => Explanation} */
+export function introduce({ scheme, isHashed }, hasShards) {
+  const keys = isHashed ? 'hashes' : 'IDs';
+  const shards = `Each shard owns a range of ${keys}, with a quarter of the old orders.`;
+
+  return [INTRODUCTIONS[scheme], hasShards ? shards : 'The old orders are grey.'];
+}
 
 /** @type {(shop: Shop, batch: Batch) => string[]} */
 export function goalsMet(shop, { orders }) {
@@ -37,8 +41,8 @@ export function goalsMet(shop, { orders }) {
   return goals;
 }
 
-/** @type {(shop: Shop, batch: Batch) => Explanation} */
-export function explain(shop, { orders, rejected }) {
+/** @type {(shop: Shop, batch: Batch, hasShards: boolean) => Explanation} */
+export function explain(shop, { orders, rejected }, hasShards) {
   const { scheme, isHashed } = shop.settings;
   const duplicates = orders.filter(order => order.isDuplicate).length;
   if (duplicates) {
@@ -55,6 +59,7 @@ export function explain(shop, { orders, rejected }) {
       ? 'The random bits keep them unique, but some sort before IDs that B issued earlier.'
       : 'B hadn’t used these milliseconds yet. Will it be as lucky with the next ones?'];
   }
+  if (!hasShards) return ['No duplicates.', 'The time in each ID only moves forward, so far.'];
   if (hasHotShard(shop)) {
     return ['No duplicates, but one shard takes every insert.',
       'The IDs start with the time, so each is higher than all the old ones.', 'bad'];

@@ -92,7 +92,7 @@ function shardBox({ rows, index }, number, isSlow, email) {
   const x = center(number);
   const box = (/** @type {number} */ top, /** @type {string} */ className) => svg('rect', {
     x: `${x - COLUMN_PERCENT / 2 + 0.8}%`, y: top, width: `${COLUMN_PERCENT - 1.6}%`,
-    height: SHARD_BOTTOM - top, rx: 8, class: className,
+    height: SHARD_BOTTOM - top, class: className,
   });
   /** @type {(top: number, line: number, owner: string, content: string) => SVGElement} */
   const entry = (top, line, owner, content) =>

@@ -1,6 +1,6 @@
-/** The reader breaks a local index, and then a global one. */
+/** The reader breaks a local index, and then a global one, one challenge at a time. */
 import { fill, h } from '../../dom.js';
-import { Checklist } from '../checklist.js';
+import { Challenges, EXPLORING } from '../challenges.js';
 import { Status, button, card, redraw, toggle } from '../frame.js';
 import { animateRound, animateUpdates, drawing } from './drawing.js';
 import { Database, SHARDS, problem } from './model.js';
@@ -18,7 +18,10 @@ const MODES = [
 const REGULAR = 'ann@';
 const NEWCOMER = 'fay@';
 
-export const mount = () => new Figure().element;
+export function mount() {
+  const { element, challenges } = new Figure();
+  return Object.assign(element, { perform: challenges.perform.bind(challenges) });
+}
 
 const isAnimated = () => !matchMedia('(prefers-reduced-motion: reduce)').matches;
 
@@ -26,21 +29,30 @@ class Figure {
   /** @type {Set<number>} */
   slow = new Set();
   database = new Database('local', this.slow);
-  checklist = new Checklist('indexes', GOALS);
+  challenges = new Challenges('indexes', GOALS, () => this.open());
   status = new Status();
   modes = h('div', { className: 'row modes', role: 'group', 'aria-label': 'Kind of index' });
-  actions = h('div', { className: 'row actions' });
+  switches = h('div', { className: 'switches' });
+  actions = h('div', { className: 'actions' });
   board = h('div');
-  element = card('indexes', 'Break login by email in three ways',
-    this.checklist,
+  element = card('indexes', 'Break login by email', this.challenges,
     this.modes,
-    this.board,
-    h('div', { className: 'switches' }, SHARDS.map(shard => this.slowSwitch(shard))),
-    this.actions,
+    h('div', { className: 'board' }, this.board, this.switches),
+    h('div', { className: 'row' }, this.actions, this.challenges.next),
     this.status.element);
 
   constructor() {
-    this.start('local');
+    this.open();
+  }
+
+  open() {
+    const { current } = this.challenges;
+    const isLocal = current === 'fan-out' || current === EXPLORING;
+
+    this.slow.clear();
+    this.modes.hidden = current !== EXPLORING;
+    fill(this.switches, isLocal && SHARDS.map(shard => this.slowSwitch(shard)));
+    this.start(isLocal ? 'local' : 'async');
   }
 
   /** @param {Mode} mode */
@@ -49,6 +61,29 @@ class Figure {
     redraw(this.modes, MODES.map(([choice, label]) =>
       button(label, () => this.start(choice), { 'aria-pressed': choice === mode })));
     this.show(INTRODUCTIONS[mode]);
+  }
+
+  /** A remedy appears once the reader has caused its problem. */
+  controls() {
+    const { mode, pending } = this.database;
+    const { current, isMet } = this.challenges;
+    /** @type {(label: string, remedy: Mode, usual: Mode) => HTMLElement} */
+    const modeSwitch = (label, remedy, usual) =>
+      toggle(label, mode === remedy, isOn => this.start(isOn ? remedy : usual));
+
+    const primary = current === EXPLORING ? {} : { className: 'primary' };
+    const logInAnn = button('Log in Ann', () => this.send('logIn', REGULAR), primary);
+    const signUp = button('Sign up Fay', () => this.send('signUp', NEWCOMER), primary);
+    const logInFay = button('Log in Fay', () => this.send('logIn', NEWCOMER));
+    const update = button('Update the index', () => this.catchUp(), { disabled: !pending.length });
+    const reset = button('Start over', () => this.start(mode));
+
+    return {
+      'fan-out': [logInAnn, isMet && modeSwitch('Global index', 'async', 'local')],
+      stale: [signUp, logInFay, isMet && update],
+      duplicate: [signUp, isMet && modeSwitch('Use a transaction', 'transaction', 'async')],
+      [EXPLORING]: [logInAnn, signUp, logInFay, mode === 'async' && update, reset],
+    }[current];
   }
 
   /** @param {number} shard @returns {HTMLElement} */
@@ -68,8 +103,9 @@ class Figure {
     const picture = drawing(database, `${action === 'logIn' ? 'Finding' : 'Adding'} ${email}…`);
     const result = database[action](email);
     const goal = problem(result);
-    if (goal) this.checklist.meet(goal);
+    if (goal) this.challenges.meet(goal);
     fill(this.board, picture);
+    this.element.ariaBusy = 'true';
     this.status.show('The app is waiting for the shards…');
     for (const round of isAnimated() ? result.rounds : []) await animateRound(picture, round);
     // The picture is gone if the reader has done something else in the meantime.
@@ -88,14 +124,10 @@ class Figure {
   show([headline, detail], result) {
     const { database } = this;
     fill(this.board, drawing(database, result ? `App waited ${result.ms} ms` : 'Your app', result));
-    this.checklist.show();
+    this.element.ariaBusy = 'false';
+
+    this.challenges.show();
     this.status.show([h('b', null, headline), ' ', detail], result && problem(result) ? 'bad' : '');
-    redraw(this.actions,
-      button('Log in Ann', () => this.send('logIn', REGULAR)),
-      button('Sign up Fay', () => this.send('signUp', NEWCOMER)),
-      button('Log in Fay', () => this.send('logIn', NEWCOMER)),
-      database.mode === 'async' && button('Update the index', () => this.catchUp(),
-        { disabled: !database.pending.length }),
-      button('Start over', () => this.start(database.mode), { className: 'reset' }));
+    redraw(this.actions, this.controls());
   }
 }

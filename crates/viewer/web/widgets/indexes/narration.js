@@ -5,9 +5,9 @@ import { FAST_MS, SLOW_MS, emailShard, problem, rowShard } from './model.js';
 /** @typedef {[headline: string, detail: string]} Explanation */
 
 export const GOALS = {
-  'fan-out': 'Delay Ann from another shard',
-  stale: 'Lock Fay out after sign-up',
-  duplicate: 'Give Fay two accounts',
+  'fan-out': 'Ann is on shard 3. Delay her login without slowing that shard.',
+  stale: 'Lock Fay out of the account that she has just created.',
+  duplicate: 'Emails must be unique. Give Fay two accounts.',
 };
 
 /** @type {Record<Mode, Explanation>} */

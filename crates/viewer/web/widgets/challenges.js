@@ -1,0 +1,75 @@
+/**
+ * A widget's goals, one at a time. After the last one, the reader explores with every control.
+ * A goal that was met once stays marked as done.
+ */
+import { fill, h } from '../dom.js';
+import { DoneTasks } from '../stage/done-tasks.js';
+import { button } from './frame.js';
+
+/** The stage after the last challenge. */
+export const EXPLORING = 'exploring';
+
+export class Challenges {
+  element = h('p', { className: 'goal', 'aria-live': 'polite' });
+  /** The card shows this above its title. */
+  mark = h('b', { className: 'done-mark' });
+  next = button('', () => this.open(this.#index + 1), { className: 'onward' });
+  #index = 0;
+  #goals;
+  #done;
+  #onOpen;
+
+  /**
+   * @param {string} widget
+   * @param {Record<string, string>} goals Each goal's text, by its key.
+   * @param {() => void} onOpen Sets the widget up for the `current` challenge.
+   */
+  constructor(widget, goals, onOpen) {
+    this.#goals = Object.entries(goals);
+    this.#done = new DoneTasks(`widgets/${widget}`, this.#goals.length);
+    this.#onOpen = onOpen;
+  }
+
+  /** The key of the goal on screen, or `EXPLORING`. */
+  get current() {
+    return this.#goals[this.#index]?.[0] ?? EXPLORING;
+  }
+
+  get isMet() {
+    return this.current !== EXPLORING && this.#done.has(this.#index);
+  }
+
+  /** @param {number} index */
+  open(index) {
+    this.#index = index % (this.#goals.length + 1);
+    this.#onOpen();
+  }
+
+  /** Performs an instruction's step, if it is one like "Challenge 2". @param {string} step */
+  perform(step) {
+    const [, number] = /^Challenge (\d+)$/.exec(step) ?? [];
+    if (number) this.open(Number(number) - 1);
+
+    return Boolean(number);
+  }
+
+  /** Nothing changes until `show`, so that it can wait for an animation. @param {string} key */
+  meet(key) {
+    this.#done.add(this.#goals.findIndex(([it]) => it === key));
+  }
+
+  show() {
+    const { length } = this.#goals;
+    const lead = `${this.isMet ? '✓ ' : ''}Challenge ${this.#index + 1} of ${length}. `;
+    const [, text] = this.#goals[this.#index] ?? [];
+
+    fill(this.mark, this.#done.summary);
+    fill(this.element, text ? [h('b', null, lead), text] : 'Combine the settings as you like.');
+    fill(this.next, this.#nextLabel);
+  }
+
+  get #nextLabel() {
+    if (this.current === EXPLORING) return 'First challenge';
+    return this.#index + 1 < this.#goals.length ? 'Next challenge' : 'All controls';
+  }
+}
