@@ -13,13 +13,14 @@ use crate::tree::Tree;
 const TESTS: &str = "crates/viewer/tests/web";
 const SITE_TEST: &str = "crates/viewer/tests/web/site.js";
 /// These play the committed tour from disk, and need no Rust.
-const TOUR_TESTS: [&str; 7] = [
+const TOUR_TESTS: [&str; 8] = [
     "crates/viewer/tests/web/tour.js",
     "crates/viewer/tests/web/tour-cases.js",
     "crates/viewer/tests/web/tour-double-taps.js",
     "crates/viewer/tests/web/tour-instructions.js",
     "crates/viewer/tests/web/tour-progress.js",
     "crates/viewer/tests/web/tour-rules.js",
+    "crates/viewer/tests/web/tour-story.js",
     "crates/viewer/tests/web/scaling.js",
 ];
 const FIGURES_TEST: &str = "crates/viewer/tests/web/figures.js";

@@ -40,6 +40,8 @@ struct RuleFile {
     title: String,
     task: String,
     hint: String,
+    /// The front page's rules have theirs in the story's text.
+    #[serde(default)]
     then: String,
     figure: Option<String>,
     #[serde(default)]

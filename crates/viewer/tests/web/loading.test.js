@@ -31,7 +31,7 @@ const open = path => page.open(site.address + path);
 
 test("figures play without Rust, and a win is shared as a file", async () => {
   await open('/guide/preface');
-  await page.until(`${figure('split-brain')}?.player.isPlaying`);
+  await page.until(find('.tickets .cue'));
   await open('/guide/raft');
   assert.match(await winGame(page), /^Broken in 3 moves!/);
   const shared = await shareWin(page, figure('raft-game'), folder);

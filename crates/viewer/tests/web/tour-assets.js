@@ -21,11 +21,11 @@ const summary = readFileSync(new URL('../guide/src/SUMMARY.md', TOUR), 'utf8');
 export const PAGES = [...summary.matchAll(/\]\(([\w-]+)\.md\)/g)]
   .map(([, name]) => `${name === 'preface' ? 'index' : name}.html`);
 
-const REFERENCE_PAGES = [
-  'how-to-use.html', 'map.html', 'what-broke.html', 'cheat-sheet.html', 'glossary.html',
+const OTHER_PAGES = [
+  'index.html', 'how-to-use.html', 'map.html', 'what-broke.html', 'cheat-sheet.html', 'glossary.html',
 ];
-/** The front page and the lessons, which all open with a figure. */
-export const LESSONS = PAGES.filter(name => !REFERENCE_PAGES.includes(name));
+/** The lessons, which all open with a figure. */
+export const LESSONS = PAGES.filter(name => !OTHER_PAGES.includes(name));
 
 /** The names of a page's figures, in order. */
 export const figuresOf = page =>

@@ -7,7 +7,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 
 import { browser } from './browser.js';
 import { eventually, firefox } from './firefox.js';
-import { PAGES, TOUR, readAsset, readPage } from './tour-assets.js';
+import { LESSONS, TOUR, readAsset, readPage } from './tour-assets.js';
 import { press, violations } from './tour-reader.js';
 
 const RULES = readAsset('rules');
@@ -91,7 +91,7 @@ describe('chromium', () => {
     rmSync(downloads, { recursive: true });
   });
 
-  for (const lesson of PAGES.filter(name => rulesOf(name).length > 0)) {
+  for (const lesson of LESSONS.filter(name => rulesOf(name).length > 0)) {
     it(`${lesson}: each rule loses to a mistake, and then survives`, async () => {
       await open(lesson);
 

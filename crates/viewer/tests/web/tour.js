@@ -17,9 +17,9 @@ const MAIN = find('main');
 const DIALOG = find('dialog');
 const NOTE = find('.link-note');
 /** One lesson for each kind of figure. */
-const SAMPLE = ['index.html', 'time.html', 'sql-races.html', 'load.html', 'scaling.html', 'proof-of-work.html'];
+const SAMPLE = ['retries.html', 'time.html', 'sql-races.html', 'load.html', 'scaling.html', 'proof-of-work.html'];
 /** Firefox only starts watching once a page has loaded, and a short introduction may be over. */
-const LONG_OPENINGS = ['index.html', 'sql-races.html', 'load.html'];
+const LONG_OPENINGS = ['retries.html', 'sql-races.html', 'load.html'];
 
 async function chromium(downloadPath) {
   const page = await browser();

@@ -63,8 +63,7 @@ export class Editor {
   }
 
   /** Replaces a keyboard on a phone. */
-  pad() {
-    const tokens = tokensOf(this.rule);
+  pad(tokens = tokensOf(this.rule)) {
     const known = [...tokens, ...this.rule.inputs.map(([text]) => text)];
     const hasSelection = () => this.field.selectionStart < this.field.selectionEnd;
     const erase = this.#button('⌫', before => (hasSelection() ? before : removeLast(before, known)));

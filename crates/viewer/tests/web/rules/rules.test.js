@@ -80,6 +80,9 @@ test("a bug's diff doesn't give away a rule", () => {
 });
 
 for (const rule of Object.values(RULES)) {
+  // The front page draws its own rules, and tour-story.js checks those pictures.
+  const hasTheater = rule.node !== 'ticket-shop';
+
   describe(rule.name, () => {
     test('three right answers survive every run', async () => {
       assert.ok(new Set(rule.right).size >= 3);
@@ -98,6 +101,7 @@ for (const rule of Object.values(RULES)) {
         const verdict = await attack(rule, text).verdict();
         assert.equal(verdict.kind, 'lost', text);
         assert.equal(verdict.decision?.inputs.length, rule.inputs.length, text);
+        if (!hasTheater) continue;
 
         const { film, decisionStep } = await storyOf(rule, text, verdict);
         assert.ok(verdict.decision.at >= film.begin, text);
@@ -112,6 +116,8 @@ for (const rule of Object.values(RULES)) {
         assert.deepEqual(findings, []);
         assert.ok(!goal || goal.traffic || successes > 0, 'a progress run needs a success');
       }
+
+      if (!hasTheater) return;
 
       const run = parseRun(rule.counterexamples[0]);
       const { film } = await tellStory(send, rule, run, { text: rule.right[0] });

@@ -1,0 +1,277 @@
+/** Plays every scene of the front page's story, from disk. `cargo xtask tour --play` runs this. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
+
+import { SCENES } from '../../web/tickets/scenes.js';
+import { browser } from './browser.js';
+import { CONTROL, STORY, StoryReader } from './story-reader.js';
+import { readAsset } from './tour-assets.js';
+import { find, savedBy, violations } from './tour-reader.js';
+
+const RULES = readAsset('rules');
+const SANDBOX = 'your-shop';
+const WORDS_MAX = 40;
+const SIZES = { touch: [390, 844], keyboard: [1280, 800] };
+
+const SHARED_SEAT = { finds: 'a seat has one owner', '.seat.harm': ['2'] };
+const ONE_OWNER = { '.receipt': ['Seat 2 30 €', 'Sold out'] };
+/** How each scene ends: the assertion that its run violates, if any, and texts in the drawing. */
+const ENDINGS = {
+  'one-ticket': { '.receipt': ['Seat 2 30 €'] },
+  silence: { '.receipt': [], '.thought': ['waiting…'] },
+  'try-again': { '.receipt': ['Seat 2 30 €'], '.letter': ['✗ lost'] },
+  'another-silence': { finds: 'charged once', '.receipt': ['Seat 2 30 € ✗ Seat 2 30 €'] },
+  'pay-once': { '.receipt': ['Seat 2 30 €'], '.entry': ['#101 Alice: seat 2'] },
+  'one-server': { finds: 'never lost', '.item.harm': ['✗ No such ticket'], '.entry': [] },
+  'two-servers': { '.down .name': ['Paris'], '.item.harm': [], '.thought': [] },
+  'two-clocks': { finds: 'can be refunded', '.item.harm': ['✗ Refund denied'] },
+  'count-instead': { '.receipt': ['Seat 2 30 € Refund −30 €'] },
+  'one-seat': SHARED_SEAT,
+  'one-seller': ONE_OWNER,
+  'is-paris-dead': { ...SHARED_SEAT, '.leader .name': ['Paris', 'Tokyo'] },
+  'take-a-vote': { '.receipt': ['Seat 2 30 €'], '.entry.waiting': ['Alice: seat 2'] },
+  'paris-returns': SHARED_SEAT,
+  'number-the-leaders': { '.leader .name': ['Tokyo'], '.receipt': ['Sold out', 'Seat 2 30 €'] },
+  'a-gap': SHARED_SEAT,
+  'number-the-sales': ONE_OWNER,
+  'too-soon': { ...SHARED_SEAT, '.entry': ['1 Bob: seat 2', '1 Bob: seat 2'] },
+  'vote-carefully': { ...ONE_OWNER, '.leader .name': ['Tokyo'] },
+  'look-what-you-built': { '.receipt': ['Seat 2 30 €', 'Seat 3 30 €'], '.down': [] },
+  'a-crowd': { '.thought': ['gave up'], '.receipt': [] },
+  'say-no': { '.receipt': ['Seat 2 30 €'], '.tally .harm': [] },
+};
+
+/** A term may only be used once the drawing has had a part that matches its selector. */
+const TERMS = [
+  [/timeout|retr(y|ies)/, '.canvas:has(.receipt) .letter.lost'],
+  [/request ID/, '.number'],
+  [/ledger/, '.ledger'],
+  [/\bcopy/, '.server ~ .server .entry'],
+  [/counter|Lamport/, '.clock'],
+  [/leader/, '.leader'],
+  [/heartbeat/, '.heartbeat'],
+  [/split brain/, '.leader ~ .leader'],
+  [/\belect|candidate|\bvote/, '.candidate'],
+  [/majorit/, '.server ~ .server ~ .server'],
+  [/\bterms?\b/, '.term'],
+  [/\blog\b|Raft/, '.index'],
+  [/queue/, '.queue .dot'],
+  [/bounded/, '.queue.bounded'],
+];
+
+/** Runs in the page. Returns the parts of the story that are off the screen or too small. */
+function misfits(story) {
+  const parts = [...story.querySelectorAll('*')].filter(part => part.checkVisibility());
+  const isOutside = part => {
+    const { left, top, right, bottom } = part.getBoundingClientRect();
+    return left < 0 || top < 0 || right > innerWidth || bottom > innerHeight;
+  };
+  const isTiny = part => part.matches('.entry') && parseFloat(getComputedStyle(part).fontSize) < 10;
+
+  return parts.filter(part => isOutside(part) || isTiny(part)).map(part => part.className);
+}
+
+let page;
+let folder;
+const preferMedia = (motion, scheme = 'light') =>
+  page.send('Emulation.setEmulatedMedia', {
+    features: [
+      { name: 'prefers-reduced-motion', value: motion },
+      { name: 'prefers-color-scheme', value: scheme },
+    ],
+  });
+
+async function readerWith(device, scheme) {
+  await page.size(...SIZES[device]);
+  await page.touch(device === 'touch');
+  await preferMedia('reduce', scheme);
+  return new StoryReader(page, device);
+}
+
+/** Checks what is on the screen, and adds its texts to those of the scene. */
+async function inspect(reader, { texts, pictured }) {
+  const scene = await reader.scene();
+  for (const text of await reader.textsOf('h2, .telling p, .cue, .work > button, .outcome')) {
+    texts.add(text);
+  }
+
+  const words = [...texts].join(' ');
+  assert.ok(words.split(/\s+/).filter(Boolean).length <= WORDS_MAX, words);
+  for (const [term, selector] of TERMS) {
+    if (await page.run(`Boolean(${find(`.tickets ${selector}`)})`)) pictured.add(term);
+    assert.ok(pictured.has(term) || !new RegExp(term, 'i').test(words), `${scene} says ${term}`);
+  }
+  assert.deepEqual(await page.run(`[scrollY, (${misfits})(${STORY})]`), [0, []], scene);
+}
+
+async function checkEnding(reader, { finds, ...drawn }) {
+  const scene = await reader.scene();
+  const finding = await page.run(`${STORY}.picture.film.finding?.sentence`);
+  assert.ok(finds ? finding?.includes(finds) : !finding, `${scene}: ${finding}`);
+
+  for (const [selector, texts] of Object.entries(drawn)) {
+    assert.deepEqual(await reader.textsOf(selector), texts, `${scene}: ${selector}`);
+  }
+}
+
+before(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'splitbrain-story-'));
+  page = await browser();
+  await page.send('Page.setDownloadBehavior', { behavior: 'allow', downloadPath: folder });
+});
+after(async () => {
+  await page?.close();
+  rmSync(folder, { recursive: true });
+});
+
+describe('the story', () => {
+  afterEach(async () => {
+    await page.run('localStorage.clear()');
+    assert.deepEqual(page.problems.splice(0), []);
+  });
+
+  for (const [device, scheme] of [
+    ['touch', 'light'],
+    ['keyboard', 'dark'],
+  ]) {
+    it(`plays from the first scene to the map by ${device}`, async () => {
+      const reader = await readerWith(device, scheme);
+      const pictured = new Set();
+      await reader.open();
+
+      for (const [scene, ending] of Object.entries(ENDINGS)) {
+        const seen = { texts: new Set(), pictured };
+        const { rule } = SCENES[scene];
+        assert.equal(await reader.scene(), scene);
+        assert.equal((await reader.textsOf(CONTROL)).length, 1, scene);
+        await inspect(reader, seen);
+        if (scheme === 'light') assert.deepEqual(await violations(page), [], scene);
+
+        await (rule ? reader.write(RULES[rule].right[0]) : reader.use());
+        await reader.outcome();
+        await inspect(reader, seen);
+        await checkEnding(reader, ending);
+        if (scheme === 'dark') assert.deepEqual(await violations(page), [], scene);
+        await reader.next();
+      }
+
+      assert.equal(await reader.scene(), SANDBOX);
+      await inspect(reader, { texts: new Set(), pictured });
+      assert.deepEqual(await violations(page), []);
+      await reader.use('On to the map');
+      await page.until(`Math.abs(${find('#the-map')}.getBoundingClientRect().top) < 100`);
+    });
+  }
+
+  it('has a link to each scene', async () => {
+    const reader = await readerWith('keyboard');
+    for (const scene of [...Object.keys(SCENES), SANDBOX]) {
+      await reader.open(`#${scene}`);
+      assert.deepEqual([await reader.scene(), await page.run('scrollY')], [scene, 0]);
+    }
+  });
+
+  it('shows the harm of every listed mistake in the drawing, and stays on the scene', async () => {
+    const reader = await readerWith('keyboard');
+    await page.size(...SIZES.touch);
+
+    for (const [scene, { rule }] of Object.entries(SCENES).filter(([, plan]) => plan.rule)) {
+      await reader.open(`#${scene}`);
+      for (const answer of RULES[rule].wrong) {
+        await reader.write(answer);
+        assert.match(await reader.outcome(), /^✗ [A-Z][^#{]+\.$/, answer);
+        assert.doesNotMatch(await reader.outcome(), /\bn\d\b/, answer);
+        assert.notDeepEqual(await reader.textsOf('.item.harm, .thought'), [], answer);
+        assert.deepEqual(await reader.textsOf('.next'), ['Skip'], answer);
+        assert.deepEqual(await page.run(`(${misfits})(${STORY})`), [], answer);
+      }
+    }
+  });
+
+  it('helps a reader who is stuck', async () => {
+    const reader = await readerWith('touch');
+    await reader.open('#take-a-vote');
+    await reader.write('votes >');
+    assert.match(await reader.outcome(), /^Not valid Rust/);
+
+    await reader.use('Hint');
+    assert.deepEqual(await reader.textsOf('.outcome'), [RULES['tickets-majority'].hint]);
+    await reader.use('Fill in an answer');
+    await reader.use();
+    assert.match(await reader.outcome(), /majority/);
+  });
+
+  it('keeps the seat safe in the sandbox, whose labels lead to lessons', async () => {
+    const reader = await readerWith('touch');
+    const move = async name => {
+      const start = await page.run(`${STORY}.picture.time`);
+      await reader.use(name);
+      await page.until(
+        `(it => it.time > ${start} && it.time === it.film.header.end)(${STORY}.picture)`,
+      );
+    };
+    await reader.open(`#${SANDBOX}`);
+
+    for (const name of ['Alice buys seat 2', 'Crash Paris', 'Bob buys seat 2']) await move(name);
+    await checkEnding(reader, { ...ONE_OWNER, '.down .name': ['Paris'] });
+
+    // No two servers can talk, so the refund has to wait.
+    for (const name of ['Cut Tokyo–Lima', 'Alice returns seat 2']) await move(name);
+    await checkEnding(reader, { '.thought': ['waiting…'] });
+    for (const name of ['Repair Tokyo–Lima', 'Restart Paris', 'Bob buys seat 2']) await move(name);
+    await checkEnding(reader, { '.receipt': ['Seat 2 30 € Refund −30 €', 'Sold out Seat 2 30 €'] });
+
+    await page.follow(() => reader.use('Majority'));
+    assert.match(await page.run('location.href'), /quorums\.html$/);
+  });
+
+  it('moves in time, and leaves a scene that is still playing', async () => {
+    const reader = await readerWith('keyboard');
+    await preferMedia('no-preference');
+    await reader.open('#one-seat');
+
+    await reader.use();
+    await page.until(find('.tickets .letter'));
+    await reader.use('Back');
+    await page.until(find('.tickets textarea'));
+    assert.deepEqual(await reader.textsOf('.letter, .outcome'), ['copy 1', '']);
+  });
+
+  it('resumes after the last scene that was done, with the map a click away', async () => {
+    const reader = await readerWith('touch');
+    await reader.open('#two-clocks');
+    await reader.use();
+    await reader.outcome();
+
+    for (const anchor of ['the-map', 'find-your-symptom']) {
+      await reader.open();
+      assert.equal(await reader.scene(), 'count-instead');
+
+      const { x, y } = await page.run(
+        `${find(`.entrances [href="#${anchor}"]`)}.getClientRects()[0].toJSON()`,
+      );
+      await page.click(x + 8, y + 8);
+      await page.until(`Math.abs(${find(`#${anchor}`)}.getBoundingClientRect().top) < 100`);
+    }
+  });
+
+  it('plays in a page that was saved as one file', async () => {
+    const reader = await readerWith('keyboard');
+    await reader.open();
+    const html = await savedBy(
+      page,
+      find('footer'),
+      'Save this page',
+      join(folder, 'splitbrain-index.html'),
+    );
+    writeFileSync(join(folder, 'attachment.html'), html);
+
+    await page.open(`${pathToFileURL(join(folder, 'attachment.html'))}#pay-once`);
+    await reader.write(RULES['tickets-repeat'].right[1]);
+    await checkEnding(reader, ENDINGS['pay-once']);
+  });
+});

@@ -1,0 +1,117 @@
+/** Draws the shop: its servers with their ledgers and queues, and the links between them. */
+import { CROWD, NAMES, PARIS, REMEDY } from './cast.js';
+import { MIDDLE, midpoint } from './layout.js';
+import { part } from './parts.js';
+import { timeOfDay } from './snapshot.js';
+
+const ROWS_MAX = 4;
+
+/** @type {(state: Snapshot, boxes: Footprint[], look: ShopLook) => DrawnPart[]} */
+export function serverParts(state, boxes, look) {
+  const links = linksOf(state.servers.length).map(pair => link(state, boxes, pair));
+  const cards = state.servers.map(server => card(state, server, boxes[server.node], look));
+  const leaders = state.servers.filter(server => look.hasCrowd && server.role === 'leader');
+
+  return [...links, ...cards, ...leaders.map(server => queue(state, server, boxes[server.node]))];
+}
+
+/** Every pair of servers. @type {(count: number) => [number, number][]} */
+export function linksOf(count) {
+  const nodes = Array.from({ length: count }, (_, index) => PARIS + index);
+  return nodes.flatMap(one =>
+    nodes.filter(other => one < other).map(other => /** @type {[number, number]} */ ([one, other])),
+  );
+}
+
+/** @type {(state: Snapshot, pair: [number, number]) => boolean} */
+export const isCut = ({ cuts }, [one, other]) =>
+  cuts.has(`${one} ${other}`) || cuts.has(`${other} ${one}`);
+
+/** @type {(state: Snapshot, boxes: Footprint[], pair: [number, number]) => DrawnPart} */
+function link(state, boxes, pair) {
+  const [one, other] = pair.map(node => boxes[node]);
+  const [dx, dy] = [other.x - one.x, other.y - one.y];
+  const place = { ...midpoint(one, other), length: Math.hypot(dx, dy), angle: Math.atan2(dy, dx) };
+
+  return part(['wire', isCut(state, pair) && 'cut'], { key: pair, ...place });
+}
+
+/** @type {(state: Snapshot, server: Server, box: Footprint, look: ShopLook) => DrawnPart} */
+function card({ remedies, servers }, server, { x, y, scale }, look) {
+  const { node, isDown, role, entries, timer } = server;
+  const name = servers.length === 1 ? 'Shop' : NAMES[node];
+  const state = isDown ? 'down' : role === 'follower' ? '' : role;
+  const clock = isDown ? '' : clockOf(server, remedies, look);
+
+  const rows = entries.map((entry, index) => row(entry, entries.slice(0, index), remedies, look));
+  return part(
+    ['server', state],
+    { key: node, x, y, scale },
+    part('head', null, part('name', null, name), part('state', null, state)),
+    part('ledger', null, ...rows.slice(-ROWS_MAX)),
+    clock !== '' &&
+      part(['clock', server.isSkewed && 'skewed', remedies >= REMEDY.term && 'term'], null, clock),
+    timer !== undefined && part('timer', { left: timer }),
+  );
+}
+
+/**
+ * The number by which a server orders things.
+ * @type {(server: Server, remedies: number, look: ShopLook) => string}
+ */
+function clockOf({ wallMs, counter, term }, remedies, { hidesClocks }) {
+  if (remedies === REMEDY.copy && !hidesClocks) return timeOfDay(wallMs);
+  if (remedies === REMEDY.lamportClock) return `counter ${counter}`;
+
+  return remedies >= REMEDY.term ? `term ${term}` : '';
+}
+
+/**
+ * @type {(entry: LedgerEntry, earlier: LedgerEntry[], remedies: number,
+ * look: ShopLook) => DrawnPart}
+ */
+function row(entry, earlier, remedies, look) {
+  const { id, node, outcome, seat, isConfirmed } = entry;
+  const repeats = earlier.filter(other => other.id === id).length;
+  const isHarm = outcome === 'denied' || (outcome === 'paid' && repeats > 0);
+
+  const what = { paid: `seat ${seat}`, taken: 'sold out' }[outcome] ?? 'refund';
+  const words = outcome ? `${NAMES[node]}: ${what}` : `${NAMES[node]} leads`;
+  const number = numberOf(entry, remedies, look);
+
+  return part(
+    ['entry', !isConfirmed && 'waiting', isHarm && 'harm', outcome !== 'paid' && 'idle'],
+    { key: `${id} ${repeats}` },
+    number !== '' && part(['number', remedies >= REMEDY.log && 'index'], null, number),
+    part('what', null, words),
+  );
+}
+
+/** @type {(entry: LedgerEntry, remedies: number, look: ShopLook) => string} */
+function numberOf({ id, stamp, index }, remedies, { hidesClocks }) {
+  if (remedies === REMEDY.requestId) return `#${id}`;
+  if (remedies === REMEDY.copy) return hidesClocks ? `#${id}` : timeOfDay(stamp);
+  if (remedies === REMEDY.lamportClock) return String(stamp);
+
+  return remedies >= REMEDY.log ? index : '';
+}
+
+/**
+ * Whoever has stopped waiting leaves a hollow dot.
+ * @type {(state: Snapshot, server: Server, box: Footprint) => DrawnPart}
+ */
+function queue({ remedies, crowd, customers }, server, { x, y, w, h }) {
+  /** @type {(order: Server['queue'][number]) => boolean} */
+  const isWanted = ({ id, node }) =>
+    node === CROWD ? crowd.waiting.includes(id) : customers[node].pending.some(it => it.id === id);
+  const dots = server.queue.map((order, index) =>
+    part(['dot', NAMES[order.node].toLowerCase(), !isWanted(order) && 'gone'], { key: index }),
+  );
+
+  const isOnRight = x > MIDDLE;
+  return part(
+    ['queue', remedies >= REMEDY.boundedQueue && 'bounded', isOnRight && 'mirrored'],
+    { key: server.node, x: isOnRight ? x + w / 2 : x - w / 2, y: y + h / 2 + 6 },
+    ...dots,
+  );
+}

@@ -1,0 +1,123 @@
+/** The scenes in which the reader writes a line of the shop's code, and sees what it does. */
+import { h } from '../dom.js';
+import { saveAnswer, saveDraft, savedDraft } from '../rules/answers.js';
+import { Attack } from '../rules/attack.js';
+import { Editor } from '../rules/editor.js';
+import { parseRun } from '../rules/runs.js';
+import { asset } from '../site/assets.js';
+import { complaint } from '../stage/film.js';
+import { marked } from '../stage/questions.js';
+import { MS } from './cast.js';
+import { filmRule } from './films.js';
+
+/** @type {(stage: SceneStage, plan: RulePlan) => Promise<void>} */
+export async function writeRule(stage, { rule: name, poseMs }) {
+  /** @type {RuleSpec} */
+  const rule = (await asset('rules'))[name];
+  const film = await filmRule(stage.send, rule, parseRun(rule.counterexamples[0]));
+  stage.signal.throwIfAborted();
+
+  stage.picture.show(film, film.begin + poseMs * MS);
+  stage.offer(new RuleForm(stage, rule).element);
+}
+
+class RuleForm {
+  /** Cancels the attack that is running. @type {AbortController | undefined} */
+  #attack;
+  #hasHint = false;
+  #help = h('button', { type: 'button', onclick: () => this.#showHelp() }, 'Hint');
+
+  /** @param {SceneStage} stage @param {RuleSpec} rule */
+  constructor(stage, rule) {
+    this.stage = stage;
+    this.rule = rule;
+    this.editor = new Editor(rule, { onChange: () => this.#edited(), onSubmit: () => this.#run() });
+    this.editor.text = savedDraft(rule.name);
+    this.editor.field.placeholder = 'your rule';
+
+    const run = h(
+      'button',
+      { type: 'button', className: 'primary', onclick: () => this.#run() },
+      'Try it',
+    );
+    this.element = h(
+      'div',
+      { className: 'rule', role: 'group', 'aria-label': 'Write the rule' },
+      h('div', { className: 'statement' }, h('code', null, rule.blank), this.editor.blank),
+      this.editor.pad([...rule.inputs.map(([name]) => name), ...rule.tokens]),
+      h('div', { className: 'buttons' }, run, this.#help),
+    );
+  }
+
+  #edited() {
+    this.#attack?.abort();
+    this.stage.say('');
+    saveDraft(this.rule.name, this.editor.text);
+  }
+
+  async #run() {
+    // The page already shows the statement's semicolon, but fingers type it anyway.
+    const answer = this.editor.text.trim().replace(/;$/, '');
+    if (!answer) return this.stage.say('hint', 'Type a rule, or tap its pieces.');
+
+    this.#attack?.abort();
+    this.#attack = new AbortController();
+    const signal = AbortSignal.any([this.#attack.signal, this.stage.signal]);
+    this.stage.say('hint', 'Attacking your rule…');
+
+    try {
+      await this.#judge(answer, signal);
+    } catch (error) {
+      if (!signal.aborted) this.stage.fail(error);
+    }
+  }
+
+  /** @param {string} answer @param {AbortSignal} signal */
+  async #judge(answer, signal) {
+    const { rule, stage } = this;
+    const verdict = await new Attack(stage.send, rule, answer, signal).verdict();
+    signal.throwIfAborted();
+    if (verdict.kind === 'rejected') {
+      const lead = verdict.error.kind === 'invalid' ? 'Not valid Rust:' : 'Not supported here:';
+      return stage.say('harm', lead, ' ', marked(verdict.error.message));
+    }
+
+    const run = verdict.kind === 'lost' ? verdict.run : parseRun(rule.counterexamples[0]);
+    const film = await filmRule(stage.send, rule, run, answer);
+    signal.throwIfAborted();
+
+    // After a panic, the run goes on with the node's own line, which isn't the reader's doing.
+    const panic = verdict.kind === 'lost' && verdict.decision?.panic ? verdict.decision : undefined;
+    if (verdict.kind === 'survived') saveAnswer(rule.name, answer);
+    stage.say(
+      'hint',
+      verdict.kind === 'survived' ? `Survived ${verdict.runs} runs. Here's one.` : 'Watch closely…',
+    );
+    stage.picture.show(film, film.begin);
+    if (!(await stage.picture.playTo(panic?.at ?? film.header.end)) || signal.aborted) return;
+
+    if (verdict.kind === 'survived') stage.finish();
+    else stage.say('harm', '✗ ', harmOf(film, verdict));
+  }
+
+  /** The first click gives a hint, and the second fills in an answer. */
+  #showHelp() {
+    if (this.#hasHint) {
+      this.editor.text = this.rule.right[0];
+      this.#edited();
+      return;
+    }
+
+    this.#hasHint = true;
+    this.#help.textContent = 'Fill in an answer';
+    this.stage.say('hint', marked(this.rule.hint));
+  }
+}
+
+/** @type {(film: Film, loss: RuleLoss) => string} */
+function harmOf(film, { harm, decision }) {
+  if (harm.kind === 'no progress') return harm.words;
+  if (harm.kind === 'finding' && film.finding) return complaint(film, film.finding);
+
+  return `Your rule panics: ${decision?.panic}.`;
+}
