@@ -11,7 +11,7 @@ const VARIATION_ODDS = 3;
 const CHANGES_MAX = 3;
 
 /** A small seeded generator (Mulberry32). */
-class Random {
+export class Random {
   /** @param {number} seed */
   constructor(seed) {
     this.state = seed;

@@ -44,6 +44,10 @@ const changeTimes = ({ states, run }) =>
  * number}
  */
 export function playTurn(film, { start, end }, time, passed) {
+  // Such a view animates what happens inside a node, so no moment of the turn is idle.
+  const isSteady = film.lesson.views.some(({ args }) => args.includes('steady'));
+  if (isSteady) return Math.min(end, time + (passed * film.beat) / HOP);
+
   const changes = changeTimes(film).filter(at => start <= at && at <= end);
   const next = Math.min(...changes.filter(at => at > time));
   const isQuiet = flying(film, time).length === 0;
