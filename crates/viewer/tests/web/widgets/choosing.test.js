@@ -89,9 +89,12 @@ test('a synchronous commit takes one round trip to Ohio, and Paxos takes four', 
 
 onEachDevice('choosing', widget => {
   test('the reader loses a sale in a failover, and then finds a safe setting', async () => {
+    assert.deepEqual(await widget.controls(), ['Two buyers sold once']);
+    await widget.reach('losing-a-region');
     await widget.press('Virginia lost');
     await widget.shows('Both buyers got the ticket.', '.status');
     await widget.checkAccessibility();
+    await widget.click('summary');
     await widget.page.run(`${part('select')}.focus()`);
     await widget.page.press('ArrowDown');
     await widget.shows('The ticket was sold once.', '.status');
@@ -102,8 +105,11 @@ onEachDevice('choosing', widget => {
   });
 
   test('another database keeps the situation', async () => {
+    await widget.reach('losing-a-region');
     await widget.press('Frankfurt cut off');
     await widget.shows('Request fails', 'svg');
+    assert.ok(!(await widget.controls()).includes('DynamoDB'));
+    await widget.reach('the-other-three');
     await widget.press('DynamoDB');
     await widget.shows('The sale in Frankfurt never left that region.', '.status');
   });

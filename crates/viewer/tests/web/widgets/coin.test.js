@@ -172,7 +172,17 @@ onEachDevice('coin', widget => {
     assert.ok(height <= 640, `it is ${height} pixels high`);
   }
 
+  test('it starts with one coin, and a later visit keeps the defences that were earned', async () => {
+    assert.deepEqual(await widget.controls(), ['Take coin A from Alice']);
+    await widget.checkAccessibility();
+    await press('Take coin A', 'Wait');
+
+    await widget.load('coin');
+    assert.deepEqual(await texts('[role=switch]'), ['Signatures★']);
+  });
+
   test('turning on hash links changes every hash on show', async () => {
+    await widget.reach('mining-in-secret');
     const before = await texts('.public .payments + code');
     await press('Hash links');
     const after = await texts('.public .payments + code');
@@ -180,6 +190,7 @@ onEachDevice('coin', widget => {
   });
 
   test('a player who waits first sees the odds, hears of the loss and can try again', async () => {
+    await widget.reach('mining-in-secret');
     await press('Signatures', 'Spent-coin', 'Hash links', 'Work');
     await press('Spend coin C', 'Wait', 'Edit payment C');
     await widget.shows('gain 2 blocks, and your odds of catching up are 18%', '.status');
@@ -197,6 +208,7 @@ onEachDevice('coin', widget => {
   });
 
   test('an unrelated defence gets no credit for an unfinished theft', async () => {
+    await widget.reach('mining-in-secret');
     await press('Take coin A', 'Hash links');
     assert.doesNotMatch(await widget.text('.status'), /no theft/);
     await press('Wait');
@@ -204,9 +216,12 @@ onEachDevice('coin', widget => {
   });
 
   test('each theft leads to the next defence, and then to a race and a summary', async () => {
-    await press('Hint');
-    await widget.shows(DEFENCES[0].hint);
-    for (const { id, name } of DEFENCES) {
+    for (const [index, { id, name, hint }] of DEFENCES.entries()) {
+      assert.equal((await texts('[role=switch]')).length, index);
+      if (index > 0) {
+        await press('Hint');
+        await widget.shows(hint);
+      }
       await press(...THEFTS[id].clicks);
       await widget.shows(`Turn on “${name}”`);
       assert.equal(await widget.text('.ending'), '');

@@ -5,7 +5,7 @@ import { fromHex, toHex } from '../../../web/widgets/bytes.js';
 import { dhtKey, identify } from '../../../web/widgets/content/cid.js';
 import { Dht } from '../../../web/widgets/content/dht.js';
 import { replay } from '../../../web/widgets/content/model.js';
-import { onEachDevice, PACKAGES } from './harness.js';
+import { onEachDevice, PACKAGES, part } from './harness.js';
 
 const [{ CID }, raw, { sha256 }] = await Promise.all(['cid', 'codecs/raw', 'hashes/sha2']
   .map(name => import(new URL(`multiformats/dist/src/${name}.js`, PACKAGES))));
@@ -72,6 +72,7 @@ onEachDevice('content', widget => {
     const text = '<b>héllo</b> 🥛';
     await widget.type('input', text);
     await widget.shows(await referenceCid(text), '.cid');
+    await widget.reach('somebody-has-to-keep-it');
     await act('Carol', 'Fetch', 'publish it first');
     await act('Alice', 'Publish', 'left a record');
     await act('Carol', 'Fetch', 'Alice sent the file');
@@ -81,18 +82,28 @@ onEachDevice('content', widget => {
     await act('', 'Start over', 'press Publish');
   });
 
-  test('the introduction shares the file, and the reader carries on from there', async () => {
-    await widget.shows('press Publish', '.status');
+  test('it starts with a file and its hash, which the introduction finishes typing', async () => {
+    const pattern = () => widget.page.run(`${part('.hash path')}.getAttribute('d')`);
+    const whole = await pattern();
+    assert.deepEqual(await widget.controls(), ['Alice’s file']);
+    await widget.checkAccessibility();
+
     await widget.open('content', { autoplay: true });
-    await widget.shows('Alice sent the file', '.status');
-    assert.equal(await carolsFile(), 'hello world');
-    await act('Bob', 'Fetch', 'Bob offers a copy');
+    await widget.shows(await referenceCid('hello '), '.cid');
+    assert.notEqual(await pattern(), whole);
+    await widget.shows(await referenceCid('hello world'), '.cid');
+
+    await widget.reach('the-name-checks-the-file');
+    await widget.press('Decode');
+    assert.match(await widget.page.run(`${part('.parts')}.innerText`), /SHA-256/);
   });
 
   test('forge it, then check hashes', async () => {
-    await act('Alice', 'Publish', 'left a record');
+    await widget.reach('the-name-checks-the-file');
+    await act('Alice', 'Publish', 'offers the file');
     await act('Bob', 'Fetch', 'Bob offers a copy');
     await act('Bob', 'Tamper', 'changed his copy');
+    assert.ok(!(await widget.controls()).includes('Check hashes'));
     await act('Carol', 'Fetch', 'accepted a forgery');
     assert.notEqual(await carolsFile(), 'hello world');
     await widget.checkAccessibility();
@@ -101,16 +112,19 @@ onEachDevice('content', widget => {
   });
 
   test('a button keeps the keyboard focus when its label changes', async () => {
+    await widget.reach('somebody-has-to-keep-it');
     await act('Alice', 'Publish', 'left a record');
     await widget.page.send('Input.dispatchKeyEvent', { type: 'keyDown', key: 'Enter', text: '\r' });
     await widget.shows('closed her laptop', '.status');
   });
 
   test('lose it, then pin it', async () => {
+    await widget.reach('somebody-has-to-keep-it');
     await act('Alice', 'Publish', 'left a record');
     await act('Bob', 'Fetch', 'Bob offers a copy');
     await act('Alice', 'Go offline', 'closed her laptop');
     await act('', 'Wait two days', 'Two days passed');
+    assert.ok(!(await widget.controls()).includes('Bob pins'));
     await act('Carol', 'Fetch', 'The file is lost');
     await act('', 'Bob pins', 'Bob sent the file');
     assert.equal(await carolsFile(), 'hello world');

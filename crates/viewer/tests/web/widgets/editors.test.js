@@ -113,7 +113,9 @@ onEachDevice('editors', widget => {
   test('lose an edit, garble it, then merge it', async () => {
     await type('A', 'oat ', { left: 4 });
     await type('B', ' and tea');
+    assert.ok(!(await widget.controls()).includes('Positions'));
     await press('Sync', 'Alice’s edit is lost', 'Buy milk and tea');
+    assert.ok(!(await widget.controls()).includes('Character IDs'));
     await press('Positions', 'disagree', 'Buy oat  and teamilk', 'Buy oat milk and tea');
     await press('Character IDs', 'they agree', 'Buy oat milk and tea');
     await widget.shows('9B: ␣ after 8A', '.device.by-B .messages');
@@ -128,6 +130,7 @@ onEachDevice('editors', widget => {
   });
 
   test('type after a tombstone, then merge into nonsense', async () => {
+    await widget.reach('give-every-character-an-id');
     await widget.press('Character IDs');
     await type('A', '', { backspace: 4 });
     await type('B', 'shake');

@@ -12,6 +12,7 @@ const times = (count, step) => Array(count).fill(step);
 const slide = (selector, fraction) => () => widget.click(selector, fraction);
 const type = (selector, text) => () => widget.type(selector, text);
 const pressIn = (group, name) => () => widget.press(name, `[aria-label=${group}]`);
+const reach = anchor => () => widget.reach(anchor);
 const choose = index => () => widget.page.run(`(menu => {
   menu.selectedIndex = ${index};
   menu.dispatchEvent(new Event('change'));
@@ -21,7 +22,7 @@ const COIN_DEFENCES = ['Signatures', 'Spent-coin', 'Hash links', 'Work', 'Confir
 const COIN_RACE = [
   '60%', 'Spend coin C', 'Edit payment C', 'Mine block 4', ...times(5, 'Add block'), 'Publish',
 ];
-const PUBLISH = pressIn('Alice', 'Publish');
+const FORGERY = [pressIn('Alice', 'Publish'), 'Bob fetches', 'Tamper', 'Carol fetches'];
 
 /**
  * For each of a widget's goals, the steps that meet it with the last one, and a part of its result.
@@ -29,21 +30,22 @@ const PUBLISH = pressIn('Alice', 'Publish');
  */
 const SOLUTIONS = {
   cells: [[['Poison request', '6 cells'], '8 of 48 tenants are down']],
-  choosing: [[[choose(1), choose(2)], 'No wrong response in any situation']],
-  coin: [[[...COIN_DEFENCES, ...COIN_RACE], 'Stolen!']],
-  content: [[[PUBLISH, pressIn('Bob', 'Fetch'), 'Tamper', pressIn('Carol', 'Fetch')], 'a forgery']],
+  choosing: [[[reach('losing-a-region'), choose(1), choose(2)], 'No wrong response in any situation']],
+  coin: [[[reach('mining-in-secret'), ...COIN_DEFENCES, ...COIN_RACE], 'Stolen!']],
+  content: [[[reach('the-name-checks-the-file'), ...FORGERY], 'a forgery']],
   editors: [[[type('.by-A textarea', 'Tea'), type('.by-B textarea', 'Jam'), 'Sync'], 'is lost']],
+  gossip: [[['Spread', slide('[name=loss]', 0.62)], 'although 50% of the messages were lost']],
   // Mining the block again is out of any browser's reach.
   header: [],
   ids: [
     [['Take'], 'IDs were issued twice'],
-    [['UUIDv7', 'Take'], 'one shard takes every insert'],
-    [['Snowflake', 'Take', 'Set B', 'Take'], 'the same milliseconds'],
+    [['Next', 'UUIDv7', 'Take'], 'one shard takes every insert'],
+    [['Next', 'Take', 'Set B', 'Take'], 'the same milliseconds'],
   ],
   indexes: [
     [['Slow shard 2', 'Log in Ann'], 'a shard that had nothing'],
-    [['Global, updated', 'Sign up Fay', 'Log in Fay'], 'but Fay has signed up'],
-    [['Sign up Fay'], 'Fay has 2 accounts'],
+    [['Next', 'Sign up Fay', 'Log in Fay'], 'but Fay has signed up'],
+    [['Next', 'Sign up Fay', 'Sign up Fay'], 'Fay has 2 accounts'],
   ],
   liar: [[['Send', 'Tell S3: Bob', 'Send'], 'You sold the ticket twice']],
   odds: [[['Race again', slide('[name=wait]', 0.46)], 'Safe enough']],
@@ -55,7 +57,9 @@ const SOLUTIONS = {
     [['A: Both', 'B: Side 2', 'Next', 'Next'], 'The double votes are signed'],
     [['Start over', 'B: Side 2', 'C: Side 2', ...times(4, 'Wait')], 'Nobody broke a rule'],
   ],
-  windows: [[['Event time', slide('[name=lateness]', 0.45)], 'Fast, and right in the end']],
+  windows: [
+    [[reach('publish-then-correct'), 'Event time', slide('[name=lateness]', 0.45)], 'Fast, and right'],
+  ],
 };
 
 async function take(step) {

@@ -83,6 +83,19 @@ export class Widget {
     })(${part(selector)})`)));
   }
 
+  /** Tells the widget that the reader has reached this heading, as a lesson does. */
+  async reach(anchor) {
+    await this.page.run(`${part()}.dispatchEvent(new CustomEvent('section', { detail: '${anchor}' }))`);
+    await this.page.until(`${part()}.ariaBusy !== 'true'`);
+  }
+
+  /** The names of the controls that the reader sees. */
+  controls() {
+    return this.page.run(`[...${part()}.querySelectorAll('button, input, select, textarea, summary')]
+      .filter(it => it.checkVisibility())
+      .map(it => it.ariaLabel || it.title || (it.labels?.[0] ?? it).textContent)`);
+  }
+
   /** Replaces the text of a field. */
   async type(selector, text) {
     await this.click(selector);

@@ -58,6 +58,7 @@ onEachDevice('coin', widget => {
   test('a button stops the introduction, and acts on the whole ledger', async () => {
     for (const [name, text] of [['Spend coin C', 'is pending'], ['Hint', 'then press “Wait”']]) {
       await start('coin');
+      await widget.reach('defence-2-spent-coin-checks');
       await widget.press(name);
       await widget.shows(text, '.status');
       await widget.shows('Public ledger: 3 blocks');

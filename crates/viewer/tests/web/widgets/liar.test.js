@@ -40,6 +40,19 @@ onEachDevice('liar', widget => {
     for (const name of names) await widget.press(name);
   }
 
+  test('each control arrives after the round that needs it', async () => {
+    assert.deepEqual(await widget.controls(), ['Send messages', 'Tell S3: Alice', 'Tell S3: Bob']);
+    await press('Send');
+    assert.equal((await widget.controls()).length, 3);
+
+    await press('Tell S3: Bob', 'Send');
+    const afterSplit = await widget.controls();
+    assert.ok(afterSplit.includes('Add a fourth server') && !afterSplit.includes('Tell Alice: Bob'));
+
+    await press('Add a fourth');
+    assert.ok((await widget.controls()).includes('Alice trusts the first reply'));
+  });
+
   test('the lies that split three servers fail against four', async () => {
     await press('Send');
     await widget.shows('Nobody was fooled');
@@ -54,6 +67,7 @@ onEachDevice('liar', widget => {
   });
 
   test('Alice is only fooled while she trusts the first reply', async () => {
+    await widget.reach('the-rules');
     await press('Add a fourth', 'Alice trusts', 'Tell Alice: Bob', 'Send');
     await widget.shows('You fooled Alice');
     await press('Alice trusts');
@@ -73,7 +87,7 @@ onEachDevice('liar', widget => {
     await widget.shows('Nobody was fooled');
     await press('Send');
     await page.run('void (window.inFlight = document.getAnimations())');
-    await press('Tell S2: Bob');
+    await press('Tell S3: Bob');
     await page.run('inFlight.forEach(it => it.finish())');
     assert.match(await widget.text('.status'), /^Who gets the ticket/);
   });
@@ -89,7 +103,7 @@ onEachDevice('liar', widget => {
     await widget.shows('Nobody was fooled');
     await widget.open('liar', { autoplay: true });
     await page.run('void (window.inFlight = document.getAnimations())');
-    await press('Tell S2: Bob');
+    await press('Tell S3: Bob');
     await page.run('inFlight.forEach(animation => animation.finish())');
     assert.match(await widget.text('.status'), /^Who gets the ticket/);
   });

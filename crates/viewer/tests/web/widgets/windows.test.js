@@ -57,11 +57,16 @@ onEachDevice('windows', widget => {
   test('the reader trades speed for accuracy, and then gets both', async () => {
     await widget.shows('3 wrong counts', '.status');
     await widget.checkAccessibility();
+    assert.deepEqual(await widget.controls(), ['Replay']);
+    await widget.reach('two-clocks');
     await widget.press('Event time');
     await widget.shows('dropped 7 late sales', '.status');
+    await widget.reach('when-is-a-minute-over');
+    assert.deepEqual(await widget.controls(), ['Replay', 'Event time', 'Watermark delay: 0 s']);
     await widget.click('[name=delay]', 0.8);
     await widget.shows('Right, but slow', '.status');
     await widget.click('[name=delay]', 0.02);
+    await widget.reach('publish-then-correct');
     await widget.click('[name=lateness]', 0.45);
     await widget.shows('Fast, and right in the end', '.status');
     await widget.shows('4 → 8', 'svg');

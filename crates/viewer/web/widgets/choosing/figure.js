@@ -2,6 +2,7 @@
 import { fill, h } from '../../dom.js';
 import { Status, button, card, redraw, svg } from '../frame.js';
 import { Goal } from '../goal.js';
+import { Growth } from '../growth.js';
 import { Playhead } from '../playhead.js';
 import { HEIGHT, drawRun } from './drawing.js';
 import { SITUATIONS, isWrong, simulate } from './model.js';
@@ -12,19 +13,17 @@ import { DATABASES } from './setups.js';
 
 const PLAY_MS = 3500;
 
+const READS = 'a-read-right-after-a-write';
+const REGIONS = 'losing-a-region';
+const OTHER_DATABASES = 'the-other-three';
+/** The section that brings each situation, except for the first. */
+const SITUATION_SECTIONS = [null, READS, REGIONS, REGIONS];
+
 /** @param {{ autoplay: boolean }} options */
 export function mount({ autoplay }) {
   const figure = new Figure();
   figure.run(autoplay);
-  return card('choosing', 'One ticket, four databases',
-    figure.goal,
-    h('div', { className: 'setup' }, figure.databases, figure.settings),
-    figure.situations,
-    figure.picture,
-    figure.status.element,
-    h('p', { className: 'muted' },
-      'A model of documented behaviour, not the real products. It counts only network delays, ' +
-      'with 90 ms to cross the Atlantic and back.'));
+  return figure.element;
 }
 
 /** @type {(verdict: Verdict) => '' | 'good' | 'bad'} */
@@ -41,6 +40,19 @@ class Figure {
   goal = new Goal('choosing',
     'Find a setting that never gives a wrong response. What does it cost Bob?');
   status = new Status();
+  #summary = h('summary');
+  #fold = h('details', null, this.#summary, this.settings);
+  element = card('choosing', 'The last ticket',
+    this.goal,
+    this.databases,
+    this.situations,
+    this.picture,
+    this.status.element,
+    this.#fold,
+    h('p', { className: 'muted' },
+      'A model of documented behaviour, not the real products. It counts only network delays, ' +
+      'with 90 ms to cross the Atlantic and back.'));
+  #growth = new Growth([READS, REGIONS, OTHER_DATABASES]);
   #playhead = new Playhead(progress => this.#draw(progress));
   #database = 'PostgreSQL';
   #situation = 0;
@@ -49,6 +61,7 @@ class Figure {
 
   constructor() {
     this.#listSettings();
+    this.#growth.follow(this.element, () => this.#drawButtons());
   }
 
   run(isAnimated = !matchMedia('(prefers-reduced-motion: reduce)').matches) {
@@ -69,6 +82,12 @@ class Figure {
   }
 
   #drawButtons() {
+    const growth = this.#growth;
+    this.#fold.hidden = !growth.has(READS);
+    this.goal.element.hidden = !growth.has(REGIONS);
+    this.databases.hidden = !growth.has(OTHER_DATABASES);
+    fill(this.#summary, `${this.#database}’s setting: `, h('b', null, this.settings.value));
+
     redraw(this.databases, Object.keys(DATABASES).map(name => button(name, () => {
       if (name !== this.#database) {
         this.#database = name;
@@ -78,10 +97,12 @@ class Figure {
     }, { 'aria-pressed': name === this.#database })));
     redraw(this.situations, SITUATIONS.map(({ name }, index) => {
       const { verdict } = this.#runs[index];
+      const section = SITUATION_SECTIONS[index];
+      const hidden = section !== null && !growth.has(section);
       return button([name, ' ', h('b', { className: toneOf(verdict) }, verdict)], () => {
         this.#situation = index;
         this.run();
-      }, { 'aria-pressed': index === this.#situation, 'data-key': name });
+      }, { hidden, 'aria-pressed': index === this.#situation, 'data-key': name });
     }));
   }
 
@@ -91,7 +112,8 @@ class Figure {
     fill(this.picture, drawRun(run, progress));
     if (progress < 1) return;
     const { headline, explanation } = describeRun(run);
-    const isAlwaysRight = !this.#runs.some(({ verdict }) => isWrong(verdict));
+    const isAlwaysRight =
+      this.#growth.has(REGIONS) && !this.#runs.some(({ verdict }) => isWrong(verdict));
     if (isAlwaysRight) this.goal.meet();
     this.status.show([
       `${SITUATIONS[this.#situation].intro} `,

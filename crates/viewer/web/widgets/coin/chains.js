@@ -10,20 +10,21 @@ import { checkLink, checkWork } from './validator.js';
  * @typedef {(move: Move) => void} Play
  */
 
-/** @type {(game: Game, play: Play) => HTMLElement} */
-export function drawChains(game, play) {
+/** @type {(game: Game, play: Play, moves: { canEdit: boolean, canWait: boolean }) => HTMLElement} */
+export function drawChains(game, play, { canEdit, canWait }) {
   const { chain, mempool } = game;
-  return h('div', { className: 'lanes' },
+  const edit = canEdit ? play : undefined;
+  const wait = button('Wait', () => play({ type: 'wait' }), {
+    className: mempool.length && !game.secret.length ? 'primary' : '',
+  });
+
+  return h('div', { className: canEdit ? 'lanes' : 'lanes without-hashes' },
     heading('Public ledger', chain),
     h('div', { className: 'lane public' },
-      chain.map((_, index) => drawBlock(game, chain, index, play)),
-      h('div', { className: 'block next' },
-        h('b', null, 'Pending'),
-        mempool.map(it => drawPayment(it, play)),
-        button('Wait', () => play({ type: 'wait' }), {
-          className: mempool.length && !game.secret.length ? 'primary' : '',
-        }))),
-    game.secret.length ? drawSecret(game, play) : drawAbandoned(game));
+      chain.map((_, index) => drawBlock(game, chain, index, edit)),
+      canWait && h('div', { className: 'block next' },
+        h('b', null, 'Pending'), mempool.map(it => drawPayment(it, edit)), wait)),
+    canEdit && (game.secret.length ? drawSecret(game, play) : drawAbandoned(game)));
 }
 
 /** @type {(game: Game, play: Play) => HTMLElement[]} */

@@ -2,9 +2,10 @@
 import { fill, h } from '../../dom.js';
 import { Status, button, card, redraw, row, toggle } from '../frame.js';
 import { Goal } from '../goal.js';
+import { Growth } from '../growth.js';
 import { introduce } from '../intro.js';
 import { drawChains } from './chains.js';
-import { DEFENCES, RACE, findRemedy } from './defences.js';
+import { CHALLENGES, DEFENCES, RACE, findRemedy } from './defences.js';
 import { describeEarlierWin, describeFinalWin, drawEnding } from './ending.js';
 import { DEFAULT_LUCK, Game } from './game.js';
 import { HISTORY, describeRace, describeTimeout, formatOdds, isHopeless } from './narration.js';
@@ -25,6 +26,9 @@ import { drawWallets } from './wallets.js';
 
 const SHARES_PERCENT = [10, 30, 45, 60];
 const SCENE_MS = 2100;
+
+/** A defence's switch arrives with the challenge after it. @param {Defence} id */
+const sectionAfter = id => CHALLENGES[DEFENCES.findIndex(it => it.id === id) + 1].section;
 
 /** @param {Options} options */
 export async function mount({ autoplay }) {
@@ -56,6 +60,7 @@ function* showHistory(figure, scenes) {
 class Figure {
   goal = new Goal('coin', 'Your goal: take a coin that isn’t yours, or get a bike for free.');
   status = new Status();
+  growth = new Growth(CHALLENGES.map(it => it.section));
   switches = h('div', { className: 'switches' });
   wallets = h('div', null);
   nodes = h('ul', { className: 'nodes', 'aria-label': 'The other nodes' });
@@ -74,6 +79,29 @@ class Figure {
   constructor(game) {
     this.game = game;
     this.firstGame = game;
+
+    for (const { id } of DEFENCES) {
+      if (game.rules[id] || starsOf(id) > 0) this.growth.reach(sectionAfter(id));
+    }
+    if (winningShare() > 0) this.growth.reach(RACE.section);
+    this.growth.follow(this.element, () => this.enqueue(() => this.draw(this.game)));
+    Object.assign(this.element, { perform: (/** @type {string} */ step) => this.perform(step) });
+  }
+
+  /** A lesson's step `Theft 3` starts again with the first two defences. @param {string} step */
+  perform(step) {
+    const number = Number(/^Theft (\d)$/.exec(step)?.[1]);
+    if (!number) return false;
+
+    const rules = Object.fromEntries(DEFENCES.map(({ id }, index) => [id, index + 1 < number]));
+    this.growth.reach(CHALLENGES[number - 1].section);
+    this.restart({ ...DEFAULT_LUCK, rules });
+    return true;
+  }
+
+  /** @param {Defence} id */
+  offers(id) {
+    return this.growth.has(sectionAfter(id));
   }
 
   get missing() {
@@ -181,6 +209,8 @@ class Figure {
     }
     const remedy = await findRemedy(this.game);
     if (remedy) earnStars(remedy.id, this.missing.length === 1 ? 2 : 1);
+    this.growth.reach(remedy ? sectionAfter(remedy.id) : RACE.section);
+
     const text = remedy
       ? `${remedy.theft} Turn on “${remedy.name}” to ${remedy.purpose}.`
       : this.game.abandoned.length ? RACE.theft : 'It will take two defences to stop that.';
@@ -191,19 +221,27 @@ class Figure {
   draw(game, broadcast = game.broadcast) {
     const { chains, isComplete } = this;
     const race = assessRace(game);
-    redraw(this.switches, DEFENCES.map(({ id, name }) => toggle(
+    const canSpend = this.offers('signatures');
+    const canEdit = this.offers('spent') || game.secret.length > 0;
+    const hasBegun = canSpend || game.moves.length > 0;
+    const offered = DEFENCES.filter(({ id }) => this.offers(id));
+
+    this.switches.hidden = offered.length === 0;
+    this.controls.hidden = !hasBegun;
+    this.element.classList.toggle('first-theft', !canSpend);
+    redraw(this.switches, offered.map(({ id, name }) => toggle(
       [name, h('span', { className: 'stars' }, '★'.repeat(starsOf(id)))],
       !!game.rules[id],
       isOn => this.setDefence(id, isOn),
     )));
-    redraw(this.wallets, drawWallets(game, this.play));
+    redraw(this.wallets, drawWallets(game, this.play, canSpend));
     // Drawing the nodes again would send the same message again.
     if (broadcast && broadcast !== this.broadcast) {
       fill(this.nodes, drawNodes(game.network, broadcast));
     }
     this.broadcast = broadcast;
     const hadFocus = chains.contains(document.activeElement);
-    redraw(chains, drawChains(game, this.play));
+    redraw(chains, drawChains(game, this.play, { canEdit, canWait: hasBegun }));
     this.wallets.hidden = isComplete;
     this.element.classList.toggle('complete', isComplete);
     fill(this.ending, isComplete || this.hasWonBefore ? drawEnding() : null);

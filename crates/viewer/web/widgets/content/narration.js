@@ -4,13 +4,15 @@ import { binary } from './dht.js';
 /** @import { Network } from './model.js' */
 /** @typedef {[text: string, tone?: 'good' | 'bad']} Message */
 
-/** @param {Network} network @returns {Message} */
-export function narrate(network) {
+export const INVITATION = 'Change one letter of the file, and watch its whole hash change.';
+
+/** @param {Network} network @param {boolean} showsPeers @returns {Message} */
+export function narrate(network, showsPeers) {
   switch (network.lastMove) {
     case undefined:
-      return ['Edit the text, and you get a different file with a different CID. Nobody has '
-        + 'published this one yet, so press Publish.'];
+      return ['Only Alice has this file. To offer it to others, press Publish.'];
     case 'publish':
+      if (!showsPeers) return ['Alice offers the file under its name. Now let Bob fetch a copy.'];
       return [`The CID maps to key ${binary(network.file.key)}, so Alice left a record on the two `
         + 'closest peers. The file stayed on her laptop. Now let someone fetch it.'];
     case 'leave':
@@ -22,21 +24,22 @@ export function narrate(network) {
       return ['Two days passed. Cached copies were cleaned up, and records expired unless their '
         + 'provider renewed them. Let Carol fetch the file.'];
     default:
-      return network.attempts.length > 0 ? describeDownload(network) : describeMiss(network);
+      if (network.attempts.length === 0) return describeMiss(network);
+      return describeDownload(network, showsPeers);
   }
 }
 
 /** @param {Network} network @returns {Message} */
 function describeMiss({ published, rules, bobHasFetched }) {
-  if (!published) return ['No peer has a record for this CID. Alice has to publish it first.'];
+  if (!published) return ['Nobody offers this CID. Alice has to publish it first.'];
   const advice = bobHasFetched && !rules.pin
     ? 'Turn on “Bob pins” to replay your moves with Bob keeping his copy.'
     : 'Bob can only pin it if he fetches it before Alice leaves.';
   return [`The file is lost! Its CID is still valid, but nobody online has it. ${advice}`, 'bad'];
 }
 
-/** @param {Network} network @returns {Message} */
-function describeDownload({ attempts, hops, file, rules, lastMove, copies }) {
+/** @param {Network} network @param {boolean} showsPeers @returns {Message} */
+function describeDownload({ attempts, hops, file, rules, lastMove, copies }, showsPeers) {
   const reader = lastMove === 'bob-fetches' ? 'Bob' : 'Carol';
   const accepted = attempts.find(attempt => attempt.result === 'accepted');
   if (accepted && accepted.cid !== file.cid) {
@@ -49,7 +52,8 @@ function describeDownload({ attempts, hops, file, rules, lastMove, copies }) {
     accepted: `${provider} sent the file${rules.verify ? ', and its hash matches' : ''}.`,
   })[result]);
   const peers = hops.length === 1 ? 'one peer' : `${hops.length} peers`;
-  const text = `${reader} asked ${peers} and found a record. ${steps.join(' ')}`;
+  const search = showsPeers ? `asked ${peers} and found a record` : 'asked for the CID';
+  const text = `${reader} ${search}. ${steps.join(' ')}`;
   if (!accepted) return [`${text} The file is unavailable, since a record isn’t a copy.`, 'bad'];
   if (reader === 'Bob') return [`${text} Now Bob offers a copy too. What if he tampers with it?`];
   if (copies.has('Alice') && !copies.has('Bob')) return [`${text} Now let Bob fetch it.`, 'good'];

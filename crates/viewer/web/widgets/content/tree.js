@@ -49,7 +49,7 @@ function drawPeer({ id, records }, key) {
       svg('tspan', null, bits.slice(0, shared)), bits.slice(shared)),
     svg('text', { class: 'distance', x: X.distance + 16, y }, String(id ^ key)),
     providers && svg('g', { class: 'record' },
-      svg('rect', { x: X.note, y: y - 8.5, width: X.end - X.note - 1, height: 17, rx: 4 }),
+      svg('rect', { x: X.note, y: y - 8.5, width: X.end - X.note - 1, height: 17 }),
       svg('text', { x: X.note + 5, y }, `record: ask ${providers}`)));
 }
 

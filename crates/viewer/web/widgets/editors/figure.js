@@ -2,6 +2,7 @@
 import { fill, h } from '../../dom.js';
 import { button, card, redraw, row, Status } from '../frame.js';
 import { Goal } from '../goal.js';
+import { Growth } from '../growth.js';
 import { introduce } from '../intro.js';
 import { drawDevice } from './device.js';
 import { diff } from './edit.js';
@@ -10,6 +11,9 @@ import { narrate } from './narration.js';
 
 /** @import { Options } from '../load.js' */
 /** @import { Move, Strategy } from './model.js' */
+
+const POSITIONS = 'why-the-obvious-ways-fail';
+const IDS = 'give-every-character-an-id';
 
 /** @type {[Strategy, string][]} */
 const STRATEGIES = [
@@ -48,12 +52,12 @@ class Figure {
   /** @type {Move[]} */
   moves = [];
   note = replay('last-writer', []);
+  growth = new Growth([POSITIONS, IDS]);
   fields = NAMES.map((_, device) =>
     h('textarea', { rows: 2, maxLength: 120, oninput: () => this.onInput(device) }));
   internals = NAMES.map(() => h('div', { className: 'internals' }));
-  strategies = h('div', { className: 'row', role: 'group', 'aria-label': 'How to merge' });
-  goal = new Goal('editors',
-    'Your goal: lose someone’s edit, or make the notes disagree after a sync.');
+  strategies = h('div', { className: 'row strategies', role: 'group', ariaLabel: 'How to merge' });
+  goal = new Goal('editors', 'Your goal: make a sync lose someone’s edit.');
   status = new Status();
   caveat = h('p', { className: 'muted', hidden: true },
     'Edits made after a sync were replayed at the same positions, although the text there may '
@@ -68,8 +72,12 @@ class Figure {
         this.internals[device]))),
     row(
       button('Sync', () => this.play('sync'), { className: 'primary' }),
-      button('Start over', () => this.restart(this.note.strategy, []))),
+      button('Start over', () => this.restart(this.note.strategy, []), { 'data-later': '' })),
     this.caveat);
+
+  constructor() {
+    this.growth.follow(this.element, () => this.draw());
+  }
 
   /** @param {number} device */
   onInput(device) {
@@ -97,10 +105,17 @@ class Figure {
 
   /** @param {string} [caption] Replaces the usual narration. */
   draw(caption) {
-    const { note } = this;
+    const { note, growth } = this;
+    if (note.outcome === 'lost') growth.reach(POSITIONS);
+    if (note.outcome === 'diverged' || note.outcome === 'garbled') growth.reach(IDS);
+
+    this.element.classList.toggle('plain', !growth.has(POSITIONS));
     redraw(this.strategies, STRATEGIES.map(([strategy, label]) =>
-      button(label, () => this.restart(strategy, this.moves),
-        { 'aria-pressed': String(strategy === note.strategy) })));
+      button(label, () => this.restart(strategy, this.moves), {
+        hidden: strategy === 'ids' && !growth.has(IDS),
+        'aria-pressed': String(strategy === note.strategy),
+      })));
+
     this.fields.forEach((field, device) => {
       // Setting the value would interrupt a keyboard that is composing a character.
       if (field.value !== note.texts[device]) field.value = note.texts[device];

@@ -2,6 +2,7 @@
 import { fill, h } from '../../dom.js';
 import { Status, button, card, redraw, row, toggle } from '../frame.js';
 import { Goal } from '../goal.js';
+import { Growth } from '../growth.js';
 import { PHASES, animate, drawing } from './drawing.js';
 import { CHOICES, play } from './model.js';
 import { CAPTIONS, INTRODUCTION, PROMPT, verdict } from './narration.js';
@@ -12,6 +13,9 @@ import { CAPTIONS, INTRODUCTION, PROMPT, verdict } from './narration.js';
 const STEP_BY_STEP = { pace: { delay: 600, duration: 1100 }, captions: CAPTIONS };
 /** The introduction is too quick for a caption per phase. */
 const OVERVIEW = { pace: { delay: 100, duration: 1050 }, captions: PHASES.map(() => INTRODUCTION) };
+
+const FOURTH_SERVER = 'outvote-the-liar';
+const CLIENT = 'the-rules';
 
 /** @param {Options} options */
 export function mount({ autoplay }) {
@@ -26,22 +30,27 @@ class Game {
   hasFourServers = false;
   trustsFirst = false;
   isSent = false;
-  goal = new Goal('liar',
-    'Your goal: sell the last ticket twice, or make Alice believe a false result.');
+  growth = new Growth([FOURTH_SERVER, CLIENT]);
+  goal = new Goal('liar', 'Your goal: sell the last ticket twice.');
   status = new Status();
+  fourthServer = this.setting('Add a fourth server', 'hasFourServers');
+  trust = this.setting('Alice trusts the first reply', 'trustsFirst');
   choices = h('div', { className: 'choices' });
   board = h('div');
   element = card('liar', 'Play the liar',
     this.goal,
-    row(
-      this.setting('Add a fourth server', 'hasFourServers'),
-      this.setting('Alice trusts the first reply', 'trustsFirst'),
+    row(this.fourthServer, this.trust,
       button('Send messages', () => this.show(true), { className: 'primary' })),
     this.status.element,
     h('div', null, this.choices, this.board));
 
   constructor() {
+    this.growth.follow(this.element, () => this.drawControls());
     this.show(false);
+  }
+
+  get backups() {
+    return this.hasFourServers ? ['S2', 'S3', 'S4'] : ['S2', 'S3'];
   }
 
   /** A switch that replays the lies. @param {string} label
@@ -63,7 +72,24 @@ class Game {
       'aria-label': `Tell ${name}: ${buyer ?? 'Silence'}`,
       'aria-pressed': this.told[name] === buyer,
     });
-    return h('div', { className: 'picker' }, h('b', null, `Tell ${name}`), CHOICES.map(option));
+    const choices = this.choicesFor(name);
+    return h('div', { className: 'picker' },
+      h('b', { className: name === 'Alice' ? '' : 'server' }, `Tell ${name}`),
+      choices.map(option),
+      choices.length === 0 && h('span', { className: 'fixed' }, `“${this.told[name]}”`));
+  }
+
+  /** One lie is enough to split three servers. @param {string} name @returns {Buyer[]} */
+  choicesFor(name) {
+    if (this.growth.has(name === 'Alice' ? CLIENT : FOURTH_SERVER)) return CHOICES;
+    return name === 'S3' ? ['Alice', 'Bob'] : [];
+  }
+
+  drawControls() {
+    this.fourthServer.hidden = !this.growth.has(FOURTH_SERVER);
+    this.trust.hidden = !this.growth.has(CLIENT);
+    redraw(this.choices, h('b', { className: 'you' }, 'You', h('br'), 'S1'),
+      [...this.backups, 'Alice'].map(name => this.picker(name)));
   }
 
   /**
@@ -72,12 +98,10 @@ class Game {
    */
   async show(isSent, { pace, captions } = STEP_BY_STEP) {
     this.isSent = isSent;
-    const { told, trustsFirst, board, status } = this,
-      backups = this.hasFourServers ? ['S2', 'S3', 'S4'] : ['S2', 'S3'],
+    const { told, trustsFirst, backups, board, status } = this,
       plan = { proposals: backups.map(name => told[name]), reply: told.Alice, trustsFirst },
       round = play(plan);
-    redraw(this.choices, h('b', { className: 'you' }, 'You', h('br'), 'S1'),
-      [...backups, 'Alice'].map(name => this.picker(name)));
+    this.drawControls();
     if (!isSent) {
       fill(board, drawing(round, 0));
       return status.show(PROMPT);
@@ -95,5 +119,9 @@ class Game {
     fill(board, drawing(round, PHASES.length));
     status.show([h('b', null, headline), ' ', detail], isBroken ? 'bad' : 'good');
     if (isBroken) this.goal.meet();
+
+    if (isBroken) this.growth.reach(FOURTH_SERVER);
+    if (this.hasFourServers) this.growth.reach(CLIENT);
+    this.drawControls();
   }
 }

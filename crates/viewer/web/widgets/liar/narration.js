@@ -2,10 +2,10 @@
 
 /** @import { Plan, Round } from './model.js' */
 
-export const PROMPT = 'Who gets the ticket? Choose what to tell each backup and Alice, then send.';
+export const PROMPT = 'Who gets the ticket? Choose what to say, then send.';
 
 export const INTRODUCTION = 'Alice and Bob both want the last ticket. You lead three servers, and '
-  + 'honestly tell the two backups that Alice came first. They vote twice before they sell it.';
+  + 'honestly tell the other two that Alice came first. They vote twice before they sell it.';
 
 export const CAPTIONS = [
   'Propose: each backup hears only what you chose to tell it.',
@@ -40,6 +40,6 @@ export function verdict({ proposals, reply, trustsFirst }, { outcome, client, co
     return [`Only ${winner} got the ticket.`, `S${proposals.indexOf(loser) + 2} has two votes for `
       + `${loser}, but needs three. To sell twice, you'd need an honest backup to vote both ways.`];
   }
-  const hint = trustsFirst ? 'Try lying to Alice.' : 'Try telling the backups different things.';
+  const hint = trustsFirst ? 'Try lying to Alice.' : 'Try telling S2 and S3 different things.';
   return ['Nobody was fooled.', `${winner} got the ticket. ${hint}`];
 }

@@ -20,7 +20,10 @@ export function mount() {
     const run = runs[callbacks], index = Math.min(position, run.length - 1);
     const disabled = index === run.length - 1;
     status.show(...narrate(lines, run, index));
-    if (index === run.length - 1 && run[index].vault === 0) goal.meet();
+    const isEmptied = index === run.length - 1 && run[index].vault === 0;
+    if (isEmptied) goal.meet();
+    if (isEmptied || state.program === FIXED) fix.hidden = false;
+
     redraw(choices, 'Call back:', runs.map((_, count) =>
       button(`${count}×`, () => show({ callbacks: count, position: 0 }),
         { 'aria-pressed': String(count === callbacks) })));
@@ -32,9 +35,12 @@ export function mount() {
     fill(machine, drawSource(lines, run[index]), drawState(lines, run, index));
   }
 
-  show({});
   const fix = toggle('Fix: update before paying', false,
     isOn => show({ program: isOn ? FIXED : BROKEN, position: 0 }));
+  // The fix waits for the theft that needs it.
+  fix.hidden = true;
+  show({});
+
   return card('reentrancy', 'Empty the vault',
     goal,
     row(choices, fix), controls, status.element, machine,

@@ -22,10 +22,15 @@ export async function mount() {
   /** @param {Partial<State>} change */
   async function update(change) {
     const current = state = { ...state, ...change };
+    layers.ariaBusy = 'true';
     const outcome = await play(claim(state.victims), state.moves, state);
     if (current !== state) return;
+    layers.ariaBusy = 'false';
     status.show(...narrate(state, outcome));
-    if (outcome.withdrawn > 0 && outcome.isFalse) goal.meet();
+    const isRobbed = outcome.withdrawn > 0 && outcome.isFalse;
+    if (isRobbed) goal.meet();
+    if (isRobbed || state.proofs !== 'none') rules.hidden = false;
+
     redraw(rules,
       PROOFS.map(([proofs, label]) => button(label, () => update({ proofs }),
         { 'aria-pressed': String(proofs === state.proofs) })),
@@ -35,6 +40,8 @@ export async function mount() {
       row(button('Start over', () => update({ victims: [], moves: [] }))));
   }
 
+  // Proofs wait for the theft that needs them.
+  rules.hidden = true;
   await update({});
   return card('rollup', 'Be the sequencer',
     goal,

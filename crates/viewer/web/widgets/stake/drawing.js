@@ -64,7 +64,7 @@ function drawChain({ finalized, justified, recent }, forkEpoch, side) {
       svg('path', { d: `M${x(index)} 64h${SPACING}`, class: isGap ? 'blocks gap' : 'blocks' }),
       source >= 0 && source < index ? drawVote(x(source), x(index), checkpoint) : null,
       svg('g', { class: isFinal ? 'final' : checkpoint.justified ? 'justified' : 'absent' },
-        svg('rect', { x: x(index) - 27, y: 49, width: 54, height: 30, rx: 6 }),
+        svg('rect', { x: x(index) - 27, y: 49, width: 54, height: 30 }),
         svg('text', { x: x(index), y: 69 }, `${epoch}${epoch > forkEpoch ? 'ab'[side] : ''}`)),
       svg('text', { x: x(index), y: 95 }, tag),
     ];

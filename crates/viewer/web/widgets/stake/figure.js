@@ -10,6 +10,9 @@ import { narrate } from './narration.js';
 
 /** @type {[Role, string][]} */
 const ROLES = [['first', 'Side 1'], ['second', 'Side 2'], ['both', 'Both'], ['offline', 'Offline']];
+/** The sections of proof-of-stake.md that bring a second side, and the leak. */
+const WITH_SIDES = { 'data-from': 'naming-the-liars' };
+const WITH_LEAK = { 'data-from': 'the-inactivity-leak' };
 const GOAL_PARTS = { conflict: 0, withoutSlashing: 1 };
 
 export function mount() {
@@ -34,9 +37,9 @@ export function mount() {
       h('div', { className: 'validators' }, NAMES.map((_, it) => rolePicker(network, it, add))),
       row(
         button('Next epoch', () => add({ epochs: 1 }), { className: 'primary', disabled }),
-        button('Wait a week', () => add({ epochs: WEEK }), { disabled }),
+        button('Wait a week', () => add({ epochs: WEEK }), { ...WITH_LEAK, disabled }),
         button('Reconnect', () => add({ reconnect: true }),
-          { disabled: disabled || network.chains.length === 1 }),
+          { ...WITH_SIDES, disabled: disabled || network.chains.length === 1 }),
         button('Undo', () => show(moves.slice(0, -1)), { disabled: !moves.length }),
         button('Start over', () => show([]))));
   }
@@ -46,11 +49,12 @@ export function mount() {
     rules.leak = isOn;
     show(moves);
   });
+  goal.element.dataset.from = WITH_SIDES['data-from'];
   return card('stake', 'Break finality',
     goal,
-    row(leak, clock), controls, status.element, sides,
-    h('p', { className: 'muted' }, 'Arrows are votes. Boxes are checkpoints: filled if final, ',
-      'outlined if justified, and otherwise dashed.'));
+    row(h('span', WITH_LEAK, leak), clock), controls, status.element, sides,
+    h('p', { className: 'muted' }, 'Arrows are votes. Boxes are checkpoints: green if final, ',
+      'and amber if justified.'));
 }
 
 /** @param {Goal} goal @param {Network} network */
@@ -66,6 +70,7 @@ function checkGoal(goal, network) {
 function rolePicker({ validators, chains, irreconcilable }, validator, add) {
   const name = NAMES[validator];
   const buttons = ROLES.map(([role, label]) => button(label, () => add({ validator, role }), {
+    ...(role === 'second' || role === 'both' ? WITH_SIDES : {}),
     'aria-label': `${name}: ${label}`,
     'aria-pressed': String(validators[validator].role === role),
     disabled: irreconcilable,

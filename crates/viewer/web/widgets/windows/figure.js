@@ -2,6 +2,7 @@
 import { fill, h } from '../../dom.js';
 import { Status, button, card, row, svg, toggle } from '../frame.js';
 import { Goal } from '../goal.js';
+import { Growth } from '../growth.js';
 import { Playhead } from '../playhead.js';
 import { HEIGHT, drawStream } from './drawing.js';
 import { countSales, minuteOf } from './model.js';
@@ -13,16 +14,17 @@ import { END, TUNNELS, listSales } from './sales.js';
 const INTRO_MS = 5000;
 const REPLAY_MS = 10_000;
 
+const EVENT_TIME = 'two-clocks';
+const WATERMARK = 'when-is-a-minute-over';
+const LATENESS = 'publish-then-correct';
+const LONG_TUNNEL = 'after the goal';
+
 /** @param {{ autoplay: boolean }} options */
 export function mount({ autoplay }) {
   const figure = new Figure();
   if (autoplay) figure.playhead.play(INTRO_MS);
   else figure.playhead.finish();
-  return card('windows', 'Train tickets sold per minute',
-    figure.goal,
-    figure.picture,
-    figure.controls(),
-    figure.status.element);
+  return figure.element;
 }
 
 class Figure {
@@ -34,25 +36,40 @@ class Figure {
   #settings = { usesEventTime: false, delay: 0, lateness: 0 };
   #tunnel = TUNNELS.short;
   #announced = '';
+  #growth = new Growth([EVENT_TIME, WATERMARK, LATENESS, LONG_TUNNEL]);
+  #delay = this.#slider('Watermark delay', 'delay', 120);
+  #lateness = this.#slider('Allowed lateness', 'lateness', 240);
+  #sliders = h('fieldset', { disabled: true, 'aria-label': 'Event time settings' },
+    this.#delay, this.#lateness);
+  #eventTime = toggle('Event time', false, isOn => {
+    this.#settings.usesEventTime = isOn;
+    this.#sliders.disabled = !isOn;
+    this.playhead.finish();
+  });
+  #longTunnel = toggle('Long tunnel', false, isOn => {
+    this.#tunnel = isOn ? TUNNELS.long : TUNNELS.short;
+    this.#growth.reach(LONG_TUNNEL);
+    this.playhead.finish();
+  });
+  element = card('windows', 'Train tickets sold per minute',
+    this.goal,
+    this.picture,
+    row(button('Replay', () => this.playhead.play(REPLAY_MS)), this.#eventTime, this.#longTunnel),
+    this.#sliders,
+    this.status.element);
 
-  controls() {
-    const sliders = h('fieldset', { disabled: true, 'aria-label': 'Event time settings' },
-      this.#slider('Watermark delay', 'delay', 120),
-      this.#slider('Allowed lateness', 'lateness', 240));
-    return [
-      row(
-        toggle('Event time', false, isOn => {
-          this.#settings.usesEventTime = isOn;
-          sliders.disabled = !isOn;
-          this.playhead.finish();
-        }),
-        toggle('Long tunnel', false, isOn => {
-          this.#tunnel = isOn ? TUNNELS.long : TUNNELS.short;
-          this.playhead.finish();
-        }),
-        button('Replay', () => this.playhead.play(REPLAY_MS))),
-      sliders,
-    ];
+  constructor() {
+    this.#growth.follow(this.element, () => this.playhead.finish());
+  }
+
+  #showControls() {
+    const growth = this.#growth;
+    this.#eventTime.hidden = !growth.has(EVENT_TIME);
+    this.#sliders.hidden = !growth.has(WATERMARK);
+    this.picture.classList.toggle('has-watermark', growth.has(WATERMARK));
+    this.#lateness.hidden = !growth.has(LATENESS);
+    this.goal.element.hidden = !growth.has(LATENESS);
+    this.#longTunnel.hidden = !growth.has(LONG_TUNNEL);
   }
 
   /** @param {string} label @param {'delay' | 'lateness'} name @param {number} max */
@@ -76,7 +93,12 @@ class Figure {
     const { headline, detail, tone } = now < END
       ? describeMoment(this.#tunnel, now)
       : describeResult(dashboard, this.#settings);
-    if (tone === 'good') this.goal.meet();
+    if (tone === 'good') {
+      this.goal.meet();
+      this.#growth.reach(LONG_TUNNEL);
+    }
+    this.#showControls();
+
     // A screen reader would repeat the status on every frame.
     if (headline + detail === this.#announced) return;
     this.#announced = headline + detail;

@@ -25,10 +25,10 @@ export function describeResult(dashboard, settings) {
   const { wrong, wait, corrections } = score(dashboard);
   if (wrong > 0) {
     const detail = settings.usesEventTime
-      ? `The job dropped ${plural(dashboard.dropped.length, 'late sale')}, because the ` +
-        'watermark had moved on. Delay the watermark, or allow lateness.'
+      ? `The job dropped ${plural(dashboard.dropped.length, 'late sale')}, because it ` +
+        'had already closed their minutes.'
       : "The phone's sales were counted when they arrived, so the dashboard shows a rush that " +
-        'never happened. Try event time.';
+        'never happened.';
     return { headline: `${plural(wrong, 'wrong count')}.`, detail, tone: 'bad' };
   }
   if (wait > MAX_WAIT) {
