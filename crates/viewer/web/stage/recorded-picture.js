@@ -4,7 +4,7 @@
  */
 import { Sheet, moved } from '../sheet.js';
 import { fitted, wrapped } from '../text.js';
-import { IDENTITIES, STATES } from '../vocabulary.js';
+import { IDENTITIES, STATES, stateNamed } from '../vocabulary.js';
 import { abbreviated, callers, frameAt, origin, paths, shortestWin } from './recorded-graph.js';
 import { describePanel, drawPanel } from './recorded-panels.js';
 import { arrow, cross, person } from './views/marks.js';
@@ -101,7 +101,7 @@ export class Diagram {
       const lane = state[name],
         card = this.cards[name];
       const isPromoted = !lane.follows && rows.some(it => it.text === `${name} is promoted`);
-      const isPrimary = isPromoted || (!lane.follows && this.#hasReplicas(name));
+      const isPrimary = isPromoted || (!lane.follows && this.#startsAsPrimary(name));
       this.#card(sheet, name, isPromoted ? 'promoted' : product, lane, isPrimary);
       if (!lane.panels && this.callers.includes(name)) bubble(sheet, card, news(name, lane, rows));
       if (lane.follows) link(sheet, this.cards[lane.follows], card, Boolean(lane.isCut));
@@ -144,8 +144,11 @@ export class Diagram {
       .reduce((most, heights) => most.map((it, nth) => Math.max(it, heights[nth])));
   }
 
-  /** Whether a server starts out as a primary. @type {(name: string) => boolean} */
-  #hasReplicas(name) {
+  /** @type {(name: string) => boolean} */
+  #startsAsPrimary(name) {
+    // Its replica may be promoted before the first frame, and then only its name tells.
+    if (stateNamed(name) === STATES.leader) return true;
+
     return Object.values(this.recording.frames[0].state).some(({ follows }) => follows === name);
   }
 
