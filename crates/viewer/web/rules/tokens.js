@@ -25,7 +25,7 @@ export function tokensOf({ gives, inputs, tokens }) {
 
 /** Adds a token, with a space where rustfmt would put one. @type {(text: string, token: string) => string} */
 export function append(text, token) {
-  const opens = /(^|[\s(.![])$/.test(text);
+  const opens = /(^|[\s(.![]|\(&)$/.test(text);
   const attaches = /^[.),\]]/.test(token);
   const continuesNumber = /(^|[^\w.])\d+$/.test(text) && /^\d/.test(token);
 

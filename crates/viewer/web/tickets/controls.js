@@ -1,10 +1,12 @@
 /** The buttons and links that lie on top of the drawing. */
 import { h } from '../dom.js';
+import { LIMA } from './cast.js';
+import { MIDDLE } from './layout.js';
 
 /** Room around the thing that a button covers, in the drawing's units. */
 const MARGIN = 8;
 
-/** @type {<T extends HTMLElement>(element: T, place: Record<string, number>) => T} */
+/** @type {<T extends HTMLElement>(element: T, place: object) => T} */
 export function placed(element, place) {
   for (const [name, value] of Object.entries(place)) {
     element.style.setProperty(`--${name}`, String(value));
@@ -22,12 +24,20 @@ export function cover({ x, y, w, h: height }, properties, label) {
 }
 
 /**
- * The one thing to touch in a scene, with a label that stays inside the drawing.
- * @type {(box: Footprint, text: string, onclick: () => void) => HTMLElement}
+ * The one thing to touch in a scene.
+ * @type {(cue: Cue, box: Footprint, text: string, onclick: () => void) => HTMLElement}
  */
-export function cueButton(box, text, onclick) {
-  const side = box.x < 100 ? 'from-left' : box.x > 266 ? 'from-right' : '';
-  const className = `cue ${side}`;
+export function cueButton(cue, box, text, onclick) {
+  const side = box.x < MIDDLE - 50 ? 'from-left' : box.x > MIDDLE + 50 ? 'from-right' : '';
+  const className = `cue ${labelPlace(cue)} ${side}`;
 
   return cover(box, { className, onclick }, h('span', null, text));
+}
+
+/** Where a label hides nothing. @param {Cue} cue */
+function labelPlace({ clock, link, message }) {
+  if (clock !== undefined || (link ?? message)?.includes(LIMA)) return 'above';
+  if (message) return 'beside';
+
+  return link ? 'far-below' : 'below';
 }

@@ -7,6 +7,9 @@ import { seatsOf } from './snapshot.js';
 const SEATS = ['1', '2', '3', '4'];
 const LINES_MAX = 3;
 const PRICE = 30;
+const HALL = { x: MIDDLE, y: 298, scale: 1.2 };
+/** It makes room for the crowd. */
+const SMALL_HALL = { x: MIDDLE, y: 380, scale: 1 };
 
 /** @type {(state: Snapshot, boxes: Footprint[], look: ShopLook) => DrawnPart[]} */
 export function peopleParts(state, boxes, { hasBob, hasHall, hasCrowd }) {
@@ -22,7 +25,7 @@ export function peopleParts(state, boxes, { hasBob, hasHall, hasCrowd }) {
       ...(lines.length > 0 ? [receipt(customer, lines, box)] : []),
     ];
   });
-  if (hasHall) parts.push(hall(ownersOf));
+  if (hasHall) parts.push(hall(ownersOf, hasCrowd ? SMALL_HALL : HALL));
   if (hasCrowd) parts.push(crowd(state.crowd, boxes[CROWD]));
   return parts;
 }
@@ -51,7 +54,7 @@ function receiptLines({ lines }, isShared) {
 }
 
 /** @type {(customer: Customer, lines: ReceiptLine[], box: Footprint) => DrawnPart} */
-function person({ node, pending, hasGivenUp, timer }, lines, { x, y }) {
+function person({ node, pending, hasGivenUp, timer }, lines, { x, y, scale }) {
   const isWaiting = pending.length > 0;
   const isUpset = hasGivenUp || lines.some(line => line.isHarm);
   const isHappy = !isUpset && !isWaiting && Boolean(lines.at(-1)?.isGood);
@@ -65,7 +68,7 @@ function person({ node, pending, hasGivenUp, timer }, lines, { x, y }) {
       isHappy && 'happy',
       x > MIDDLE && 'mirrored',
     ],
-    { key: node, x, y },
+    { key: node, x, y, scale },
     part('figure', null, part('face')),
     part('name', null, NAMES[node]),
     thought !== '' &&
@@ -79,7 +82,7 @@ function person({ node, pending, hasGivenUp, timer }, lines, { x, y }) {
 }
 
 /** @type {(customer: Customer, lines: ReceiptLine[], box: Footprint) => DrawnPart} */
-function receipt({ node }, lines, { x }) {
+function receipt({ node }, lines, { x, scale }) {
   const rows = lines.map(({ what, amount, isHarm }, key) =>
     part(
       ['item', isHarm && 'harm'],
@@ -89,12 +92,11 @@ function receipt({ node }, lines, { x }) {
     ),
   );
 
-  const scale = x === MIDDLE ? 1.3 : 1;
   return part('receipt', { key: node, x, y: RECEIPT_TOP, scale }, ...rows.slice(-LINES_MAX));
 }
 
-/** @param {(seat: string) => Customer[]} ownersOf */
-function hall(ownersOf) {
+/** @type {(ownersOf: (seat: string) => Customer[], place: object) => DrawnPart} */
+function hall(ownersOf, place) {
   const seats = SEATS.map(seat => {
     const owners = ownersOf(seat).map(({ node }) =>
       part(['figure', NAMES[node].toLowerCase()], { key: node }),
@@ -107,7 +109,7 @@ function hall(ownersOf) {
       part('chair', null, seat),
     );
   });
-  return part('hall', { x: MIDDLE, y: RECEIPT_TOP }, ...seats);
+  return part('hall', place, ...seats);
 }
 
 /** @type {(crowd: Snapshot['crowd'], box: Footprint) => DrawnPart} */

@@ -1,10 +1,8 @@
 /** Draws the shop: its servers with their ledgers and queues, and the links between them. */
 import { CROWD, NAMES, PARIS, REMEDY } from './cast.js';
-import { MIDDLE, midpoint } from './layout.js';
+import { MIDDLE, endsOf, lineBetween } from './layout.js';
 import { part } from './parts.js';
 import { timeOfDay } from './snapshot.js';
-
-const ROWS_MAX = 4;
 
 /** @type {(state: Snapshot, boxes: Footprint[], look: ShopLook) => DrawnPart[]} */
 export function serverParts(state, boxes, look) {
@@ -29,26 +27,25 @@ export const isCut = ({ cuts }, [one, other]) =>
 
 /** @type {(state: Snapshot, boxes: Footprint[], pair: [number, number]) => DrawnPart} */
 function link(state, boxes, pair) {
-  const [one, other] = pair.map(node => boxes[node]);
-  const [dx, dy] = [other.x - one.x, other.y - one.y];
-  const place = { ...midpoint(one, other), length: Math.hypot(dx, dy), angle: Math.atan2(dy, dx) };
+  const place = lineBetween(...endsOf(boxes, ...pair));
 
   return part(['wire', isCut(state, pair) && 'cut'], { key: pair, ...place });
 }
 
 /** @type {(state: Snapshot, server: Server, box: Footprint, look: ShopLook) => DrawnPart} */
-function card({ remedies, servers }, server, { x, y, scale }, look) {
+function card({ remedies, servers }, server, box, look) {
   const { node, isDown, role, entries, timer } = server;
   const name = servers.length === 1 ? 'Shop' : NAMES[node];
   const state = isDown ? 'down' : role === 'follower' ? '' : role;
   const clock = isDown ? '' : clockOf(server, remedies, look);
 
+  const rowsMax = servers.length > 2 ? 3 : 4;
   const rows = entries.map((entry, index) => row(entry, entries.slice(0, index), remedies, look));
   return part(
-    ['server', state],
-    { key: node, x, y, scale },
+    ['server', state, NAMES[node].toLowerCase(), `of-${servers.length}`],
+    { key: node, ...box },
     part('head', null, part('name', null, name), part('state', null, state)),
-    part('ledger', null, ...rows.slice(-ROWS_MAX)),
+    part('ledger', null, ...rows.slice(-rowsMax)),
     clock !== '' &&
       part(['clock', server.isSkewed && 'skewed', remedies >= REMEDY.term && 'term'], null, clock),
     timer !== undefined && part('timer', { left: timer }),
@@ -111,7 +108,7 @@ function queue({ remedies, crowd, customers }, server, { x, y, w, h }) {
   const isOnRight = x > MIDDLE;
   return part(
     ['queue', remedies >= REMEDY.boundedQueue && 'bounded', isOnRight && 'mirrored'],
-    { key: server.node, x: isOnRight ? x + w / 2 : x - w / 2, y: y + h / 2 + 6 },
+    { key: server.node, x: isOnRight ? x + w / 2 : x - w / 2, y: y + h / 2 + 5 },
     ...dots,
   );
 }

@@ -1,6 +1,6 @@
 /** Finds the messages that are under way in a film, and puts each one in the story's words. */
 import { body, cuts, eventAt, isGone, progress, status } from '../stage/film.js';
-import { CROWD, NAMES, REMEDY } from './cast.js';
+import { CROWD, NAMES, PARIS, REMEDY } from './cast.js';
 
 /** @type {Record<string, string>} */
 const RESPONSES = { Paid: 'ticket', Taken: 'sold out', Refunded: '30 € back', Denied: 'denied' };
@@ -18,12 +18,14 @@ export function lettersAt(film, time, remedies) {
     const { from, to } = flight;
     const isBlocked = flight.isLost && isCut(film, flight);
     const share = progress(film, flight, time);
+    // A leader keeps calling a server that is down, which is not worth watching.
+    const isInVain = from >= PARIS && status(film, to, flight.first).isDown;
 
     return {
       key: flight.first,
       from,
       to,
-      words: wordsOf(flight, body(film, flight), remedies),
+      words: isInVain ? '' : wordsOf(flight, body(film, flight), remedies),
       share: isBlocked ? Math.min(share, 0.5) : share,
       isLost: isGone(film, flight, time),
       isPast: time >= flight.gone,

@@ -3,7 +3,7 @@ import { fill, h } from '../dom.js';
 import { BOB, CROWD, MS, NAMES, PARIS, REMEDY } from './cast.js';
 import { peopleParts } from './draw-people.js';
 import { serverParts } from './draw-servers.js';
-import { along, layoutOf, midpoint } from './layout.js';
+import { along, endsOf, layoutOf, lineBetween } from './layout.js';
 import { lettersAt } from './messages.js';
 import { draw, part } from './parts.js';
 import { snapshot } from './snapshot.js';
@@ -20,7 +20,7 @@ export class Picture {
   time = 0;
   /** @type {Snapshot | undefined} */
   state;
-  /** Called after each frame. */
+  /** Called after each frame. @type {(state: Snapshot) => void} */
   onDraw = () => {};
 
   #parts = h('div');
@@ -92,7 +92,7 @@ export class Picture {
   boxOf({ node, clock, link, message }) {
     const boxes = this.#boxes;
     if (node !== undefined) return boxes[node];
-    if (link) return { ...midpoint(boxes[link[0]], boxes[link[1]]), w: 40, h: 40, scale: 1 };
+    if (link) return { ...lineBetween(...endsOf(boxes, ...link)), w: 36, h: 36, scale: 1 };
     if (clock !== undefined) {
       const { x, y, h: height } = boxes[clock];
       return { x, y: y - height / 2 - 9, w: 64, h: 32, scale: 1 };
@@ -102,8 +102,8 @@ export class Picture {
       ({ from, to }) => from === message?.[0] && to === message[1],
     );
     if (!letter) throw new Error('the message to touch is not under way');
-    const w = 28 + letter.words.length * 7;
-    return { ...along(boxes[letter.from], boxes[letter.to], letter.share), w, h: 36, scale: 1 };
+    const w = 22 + letter.words.length * 7;
+    return { ...along(boxes, letter), w, h: 30, scale: 1 };
   }
 
   /** @type {(film: Film, time: number) => void} */
@@ -119,12 +119,13 @@ export class Picture {
       this.#letters,
       this.#inFlight.map(letter => letterPart(letter, boxes, state)),
     );
-    this.onDraw();
+    this.onDraw(state);
   }
 }
 
 /** @type {(letter: Letter, boxes: Footprint[], state: Snapshot) => DrawnPart} */
-function letterPart({ key, from, to, words, share, isLost, isPast }, boxes, { remedies }) {
+function letterPart(letter, boxes, { remedies }) {
+  const { key, from, to, words, isLost, isPast } = letter;
   const customer = Math.min(from, to) < PARIS && NAMES[Math.min(from, to)].toLowerCase();
   const isHeartbeat = !words && !customer && remedies >= REMEDY.takeover;
 
@@ -137,7 +138,7 @@ function letterPart({ key, from, to, words, share, isLost, isPast }, boxes, { re
       isLost && 'lost',
       isPast && 'past',
     ],
-    { key, ...along(boxes[from], boxes[to], share) },
+    { key, ...along(boxes, letter) },
     isLost ? `✗ ${words && 'lost'}` : words,
   );
 }

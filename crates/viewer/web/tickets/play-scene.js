@@ -30,10 +30,10 @@ export async function playScene(stage, plan) {
   const [, afterCue] = film.paragraphs;
   if (!(await picture.playTo(afterCue.from))) return;
 
-  picture.offer(
-    cueButton(picture.boxOf(plan.cue ?? {}), text.action, () => {
-      picture.offer();
-      void playToEnd();
-    }),
-  );
+  const { cue = {} } = plan;
+  const onclick = () => {
+    picture.offer();
+    void playToEnd();
+  };
+  picture.offer(cueButton(cue, picture.boxOf(cue), text.action, onclick));
 }

@@ -1,10 +1,11 @@
 /** The last scene: the reader makes any moves, and each part of the drawing links to its lesson. */
-import { set } from '../dom.js';
+import { h, set } from '../dom.js';
 import { ALICE, BOB, CROWD, MS, NAMES, PARIS, TOKYO, nodeId, tell } from './cast.js';
 import { cover, placed } from './controls.js';
 import { isCut, linksOf } from './draw-servers.js';
 import { filmScene } from './films.js';
-import { SANDBOX } from './scenes.js';
+import { edge, lineBetween } from './layout.js';
+import { SANDBOX, SANDBOX_START_MS } from './scenes.js';
 import { seatsOf } from './snapshot.js';
 
 /** After each move, the run goes on for long enough to elect a leader and serve a retry. */
@@ -13,17 +14,21 @@ const TURN_MS = 900;
 const MOVES_MAX = 60;
 const LOOK = { ...SANDBOX, hasCrowd: true };
 
-/** The centre of each lesson's link, by its text. @type {Record<string, Coordinates>} */
+/**
+ * Each lesson's link, by its text: its centre, and the part that it points to. The leader can be
+ * any server.
+ * @type {Record<string, Coordinates & { to?: (leader: Footprint) => Coordinates }>}
+ */
 const LABELS = {
-  'Lamport clock': { x: 56, y: 14 },
-  Term: { x: 270, y: 14 },
-  Log: { x: 275, y: 62 },
-  Leader: { x: 36, y: 100 },
-  Majority: { x: 183, y: 146 },
-  Copy: { x: 183, y: 226 },
-  Queue: { x: 100, y: 258 },
-  Retry: { x: 26, y: 278 },
-  'Request ID': { x: 318, y: 272 },
+  'Lamport clock': { x: 58, y: 12, to: () => ({ x: 152, y: 12 }) },
+  Log: { x: 292, y: 34, to: () => ({ x: 236, y: 50 }) },
+  Term: { x: 338, y: 108, to: () => ({ x: 338, y: 142 }) },
+  Leader: { x: 183, y: 132, to: leader => edge(leader, { x: 183, y: 132 }) },
+  Majority: { x: 183, y: 166 },
+  Copy: { x: 183, y: 232 },
+  Queue: { x: 183, y: 274, to: ({ x, y, h: height }) => ({ x, y: y + height / 2 + 15 }) },
+  Retry: { x: 26, y: 280 },
+  'Request ID': { x: 322, y: 278 },
 };
 
 /** @typedef {{ cue: Cue, describe: (state: Snapshot) => { label: string, step: string } }} Toy */
@@ -31,7 +36,7 @@ const LABELS = {
 /** @param {SceneStage} stage */
 export async function openSandbox(stage) {
   const { picture, send, signal, text } = stage;
-  const first = await filmScene(send, { ...SANDBOX, steps: 'wait 30ms' });
+  const first = await filmScene(send, SANDBOX);
   signal.throwIfAborted();
   picture.show(first, first.header.end, LOOK);
 
@@ -41,15 +46,26 @@ export async function openSandbox(stage) {
     const className = toy.cue.link ? 'toy scissors' : 'toy';
     return { toy, button: cover(picture.boxOf(toy.cue), { className, onclick }) };
   });
-  const links = text.links.map(link => placed(link, { ...LABELS[link.textContent ?? ''] }));
+  const labels = text.links.map(link => {
+    const { to, ...centre } = LABELS[link.textContent ?? ''];
+    return { link: placed(link, centre), centre, to, line: h('div', { className: 'pointer' }) };
+  });
 
-  picture.onDraw = () => {
-    for (const { toy, button } of toys) {
-      if (picture.state) set(button, 'title', toy.describe(picture.state).label);
+  picture.onDraw = state => {
+    for (const { toy, button } of toys) set(button, 'title', toy.describe(state).label);
+
+    const leader = state.servers.findLast(({ role }) => role === 'leader');
+    for (const { centre, to, line } of labels) {
+      line.hidden = !leader || !to;
+      if (leader && to) placed(line, lineBetween(centre, to(picture.boxOf({ node: leader.node }))));
     }
   };
-  picture.onDraw();
-  picture.offer(...toys.map(({ button }) => button), ...links);
+  picture.show(first, first.header.end, LOOK);
+  picture.offer(
+    ...labels.map(({ line }) => line),
+    ...toys.map(({ button }) => button),
+    ...labels.map(({ link }) => link),
+  );
   stage.finish();
 }
 
@@ -57,7 +73,7 @@ export async function openSandbox(stage) {
 class Run {
   /** @type {string[]} */
   #steps = [];
-  #lastMoveMs = 0;
+  #lastMoveMs = SANDBOX_START_MS;
 
   /** @param {SceneStage} stage */
   constructor(stage) {
@@ -101,7 +117,7 @@ function allToys() {
 function customerToy(node, server) {
   /** @type {Toy['describe']} */
   const describe = ({ customers }) => {
-    const hasSeat = seatsOf(customers[node]).size > 0;
+    const hasSeat = seatsOf(customers[node]).has('2');
     return {
       label: `${NAMES[node]} ${hasSeat ? 'returns' : 'buys'} seat 2`,
       step: tell(node, `${hasSeat ? 'refund' : 'buy'} 2 at ${nodeId(server)}`),

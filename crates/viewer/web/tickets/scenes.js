@@ -130,7 +130,7 @@ export const SCENES = {
   },
   'number-the-leaders': { rule: 'tickets-term', poseMs: 10 },
   'a-gap': missedSale,
-  'number-the-sales': remedy(missedSale, REMEDY.log),
+  'number-the-sales': remedy(missedSale, REMEDY.log, { steps: `${missedSale.steps}; wait 40ms` }),
   'too-soon': staleLeader,
   'vote-carefully': remedy(staleLeader, REMEDY.carefulVotes, {
     setup: `wait 30ms; ${staleLeader.lead}`,
@@ -148,8 +148,10 @@ export const SCENES = {
     steps: `crash n4; wait 280ms; ${tell(BOB, 'buy 3 at n5')}; wait 110ms; start n4; wait 170ms`,
   },
   'a-crowd': rush,
-  'say-no': remedy(rush, REMEDY.boundedQueue),
+  'say-no': remedy(rush, REMEDY.boundedQueue, { steps: `${rush.steps}; wait 40ms` }),
 };
+
+export const SANDBOX_START_MS = 150;
 
 /** The last scene starts like this, and the reader makes all moves. @type {ScenePlan} */
 export const SANDBOX = {
@@ -157,5 +159,6 @@ export const SANDBOX = {
   remedies: REMEDY.boundedQueue,
   set: 'work-ms 20; timeout-ms 200',
   speed: 1.8,
+  setup: `${tell(BOB, 'buy 4 at n4')}; wait ${SANDBOX_START_MS}ms`,
   steps: '',
 };

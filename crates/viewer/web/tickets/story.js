@@ -43,6 +43,7 @@ class Story {
   #count = h('span', { className: 'count' });
   #back = h('a', null, 'Back');
   #again = h('button', { type: 'button', onclick: () => this.#open(this.#index, true) }, 'Again');
+  #assistance = h('span');
   #next = h('a', { className: 'next' });
 
   /** @param {SceneText[]} scenes */
@@ -55,7 +56,7 @@ class Story {
       this.picture.element,
       this.#work,
       this.#outcome,
-      h('nav', { 'aria-label': 'Scenes' }, this.#back, this.#again, this.#next),
+      h('nav', { 'aria-label': 'Scenes' }, this.#back, this.#again, this.#assistance, this.#next),
     );
     Object.assign(this.element, { picture: this.picture });
   }
@@ -67,6 +68,7 @@ class Story {
     const linked = () => this.scenes.findIndex(({ id }) => `#${id}` === location.hash);
 
     this.#open(linked() < 0 ? resumed : linked(), false);
+    addEventListener('resize', () => this.#measure());
     addEventListener('hashchange', () => {
       const index = location.hash ? linked() : resumed;
       if (index < 0 || index === this.#index) return;
@@ -92,8 +94,10 @@ class Story {
     fill(this.#title, text.title);
     fill(this.#prompt, text.prompt);
     fill(this.#work);
+    fill(this.#assistance);
     this.#say('');
     this.#showLinks(false);
+    this.#measure();
     if (takesFocus) this.#title.focus({ preventScroll: true });
 
     const stage = this.#stage(text, this.#visit.signal);
@@ -105,6 +109,11 @@ class Story {
     played.catch(error => stage.signal.aborted || stage.fail(error));
   }
 
+  /** The story fills what the page's title leaves of the first screen. */
+  #measure() {
+    this.element.style.setProperty('--top', `${this.element.offsetTop}px`);
+  }
+
   /** @type {(text: SceneText, signal: AbortSignal) => SceneStage} */
   #stage(text, signal) {
     return {
@@ -113,6 +122,7 @@ class Story {
       send,
       picture: this.picture,
       offer: (...controls) => fill(this.#work, controls),
+      assist: control => fill(this.#assistance, control),
       say: (tone, ...words) => this.#say(tone, ...words),
       fail: error => this.#say('harm', refusal(error)),
       restart: () => this.#open(this.#index, true),
@@ -142,6 +152,7 @@ class Story {
     this.#back.href = `#${previous?.id}`;
     this.#back.hidden = !previous;
     this.#again.hidden = !isDone;
+    this.#assistance.hidden = isDone;
     this.#next.href = `#${next?.id ?? 'the-map'}`;
     this.#next.hidden = !previous && !isDone;
     fill(this.#next, !next ? 'On to the map' : isDone ? 'Next' : 'Skip');

@@ -58,6 +58,8 @@ interface SceneStage {
   signal: AbortSignal;
   /** Shows controls below the text. */
   offer: (...controls: HTMLElement[]) => void;
+  /** Shows a control between the links to other scenes, until this one is done. */
+  assist: (control: HTMLElement) => void;
   say: (tone: '' | 'hint' | 'harm' | 'result', ...words: import('../dom.js').Child[]) => void;
   fail: (error: unknown) => void;
   restart: () => void;

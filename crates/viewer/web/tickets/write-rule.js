@@ -18,14 +18,17 @@ export async function writeRule(stage, { rule: name, poseMs }) {
   stage.signal.throwIfAborted();
 
   stage.picture.show(film, film.begin + poseMs * MS);
-  stage.offer(new RuleForm(stage, rule).element);
+
+  const form = new RuleForm(stage, rule);
+  stage.offer(form.element);
+  stage.assist(form.help);
 }
 
 class RuleForm {
   /** Cancels the attack that is running. @type {AbortController | undefined} */
   #attack;
   #hasHint = false;
-  #help = h('button', { type: 'button', onclick: () => this.#showHelp() }, 'Hint');
+  help = h('button', { type: 'button', onclick: () => this.#showHelp() }, 'Hint');
 
   /** @param {SceneStage} stage @param {RuleSpec} rule */
   constructor(stage, rule) {
@@ -40,12 +43,14 @@ class RuleForm {
       { type: 'button', className: 'primary', onclick: () => this.#run() },
       'Try it',
     );
+    const pad = this.editor.pad([...rule.inputs.map(([name]) => name), ...rule.tokens]);
+    pad.append(run);
+
     this.element = h(
       'div',
       { className: 'rule', role: 'group', 'aria-label': 'Write the rule' },
       h('div', { className: 'statement' }, h('code', null, rule.blank), this.editor.blank),
-      this.editor.pad([...rule.inputs.map(([name]) => name), ...rule.tokens]),
-      h('div', { className: 'buttons' }, run, this.#help),
+      pad,
     );
   }
 
@@ -109,7 +114,7 @@ class RuleForm {
     }
 
     this.#hasHint = true;
-    this.#help.textContent = 'Fill in an answer';
+    this.help.textContent = 'Fill in an answer';
     this.stage.say('hint', marked(this.rule.hint));
   }
 }
