@@ -3,7 +3,7 @@
  * requests fell into each short interval, so the dots are spread evenly within their interval.
  */
 import { brief, valueAt } from '../../load-chart.js';
-import { arrow, person } from './marks.js';
+import { arrow, person, through } from './marks.js';
 
 /** The top and the height of the area that the dots cross. */
 const TOP = 24,
@@ -60,7 +60,7 @@ export function eventsBetween(rates, step, from, to) {
 }
 
 /**
- * Fills a box with waiting requests, from the bottom centre outwards and upwards.
+ * Fills a tray with waiting requests, from the bottom centre outwards and upwards.
  * @type {(sheet: Sheet, box: Place, length: number, fill: string) => void}
  */
 export function queue(sheet, { x, y, w, h }, length, fill) {
@@ -68,7 +68,9 @@ export function queue(sheet, { x, y, w, h }, length, fill) {
     rows = Math.floor(h / SLOT);
   // A queue that doesn't fit gives up its top two rows to a label.
   const shown = length > columns * rows ? columns * (rows - 2) : length;
-  sheet.lines('back', [x, y + h + 1, x + w, y + h + 1], { stroke: 'edge' });
+  const [rim, floor] = [y + h - 2 * SLOT, y + h + 1];
+  const tray = [[x, rim], [x, floor], [x + w, floor], [x + w, rim]];
+  sheet.lines('back', through(tray), { stroke: 'edge', width: 1.5 });
   for (let nth = 0; nth < shown; nth++) {
     const column = nth % columns,
       offset = Math.ceil(column / 2) * (column % 2 ? -SLOT : SLOT),
