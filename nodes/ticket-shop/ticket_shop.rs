@@ -10,8 +10,8 @@
 //!
 //! # Limitations
 //!
-//! Tickets have no prices, the ledger is never compacted, and the servers never change. For Raft
-//! without the earlier designs, read `nodes/raft-basic`.
+//! A paid line stands in for the charge, the ledger is never compacted, and the servers never
+//! change. For Raft without the earlier designs, read `nodes/raft-basic`.
 
 mod crowd;
 mod customer;

@@ -186,6 +186,7 @@ describe('the story', () => {
         assert.match(await reader.outcome(), /^✗ [A-Z][^#{]+\.$/, answer);
         assert.doesNotMatch(await reader.outcome(), /\bn\d\b/, answer);
         assert.notDeepEqual(await reader.textsOf('.item.harm, .thought'), [], answer);
+        assert.match((await reader.textsOf('.decision'))[0], / = .* → /, answer);
         assert.deepEqual(await reader.textsOf('.next'), ['Skip'], answer);
         assert.deepEqual(await page.run(`(${misfits})(${STORY})`), [], answer);
       }
@@ -217,13 +218,18 @@ describe('the story', () => {
     await reader.open(`#${SANDBOX}`);
 
     for (const name of ['Alice buys seat 2', 'Crash Paris', 'Bob buys seat 2']) await move(name);
-    await checkEnding(reader, { ...ONE_OWNER, '.down .name': ['Paris'] });
+    await checkEnding(reader, {
+      '.receipt': ['Seat 2 30 €', 'Seat 4 30 € Sold out'],
+      '.down .name': ['Paris'],
+    });
 
     // No two servers can talk, so the refund has to wait.
     for (const name of ['Cut Tokyo–Lima', 'Alice returns seat 2']) await move(name);
     await checkEnding(reader, { '.thought': ['waiting…'] });
     for (const name of ['Repair Tokyo–Lima', 'Restart Paris', 'Bob buys seat 2']) await move(name);
-    await checkEnding(reader, { '.receipt': ['Seat 2 30 € Refund −30 €', 'Sold out Seat 2 30 €'] });
+    await checkEnding(reader, {
+      '.receipt': ['Seat 2 30 € Refund −30 €', 'Seat 4 30 € Sold out Seat 2 30 €'],
+    });
 
     await page.follow(() => reader.use('Majority'));
     assert.match(await page.run('location.href'), /quorums\.html$/);
@@ -238,7 +244,7 @@ describe('the story', () => {
     await page.until(find('.tickets .letter'));
     await reader.use('Back');
     await page.until(find('.tickets textarea'));
-    assert.deepEqual(await reader.textsOf('.letter, .outcome'), ['copy 1', '']);
+    assert.deepEqual(await reader.textsOf('.letter, .outcome'), ['copy 1', 'ticket', '']);
   });
 
   it('resumes after the last scene that was done, with the map a click away', async () => {

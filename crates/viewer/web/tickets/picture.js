@@ -13,6 +13,7 @@ const REDUCED_MOTION = matchMedia('(prefers-reduced-motion: reduce)');
 const SLOWDOWN = { busy: 40, idle: 11 };
 /** After a slow frame, playback goes on from where it was. In milliseconds. */
 const FRAME_MAX = 100;
+const LINGER_MS = 1800;
 
 export class Picture {
   /** @type {Film | undefined} */
@@ -74,6 +75,11 @@ export class Picture {
       if (this.time === end) return true;
     }
     return false;
+  }
+
+  /** Gives the reader time to read what has just appeared. */
+  async linger() {
+    if (!REDUCED_MOTION.matches) await new Promise(resolve => setTimeout(resolve, LINGER_MS));
   }
 
   /** Ends any playback, and removes the controls. */

@@ -19,7 +19,7 @@ const kept = {};
 const send = async order => filmed(await loadModule('nodes'), order, kept);
 
 export function enableStory() {
-  const source = document.querySelector('.story');
+  const source = document.querySelector('[data-story]');
   if (!source) return;
 
   const story = new Story(readScenes(source));

@@ -8,7 +8,16 @@ import { asset } from '../site/assets.js';
 import { complaint } from '../stage/film.js';
 import { marked } from '../stage/questions.js';
 import { MS } from './cast.js';
+import { placed } from './controls.js';
 import { filmRule } from './films.js';
+import { MIDDLE, edge, lineBetween } from './layout.js';
+
+/** For each number of servers, an empty place in the drawing. */
+const NOTE_PLACES = [
+  { x: 76, y: 212 },
+  { x: MIDDLE, y: 30 },
+  { x: MIDDLE, y: 146 },
+];
 
 /** @type {(stage: SceneStage, plan: RulePlan) => Promise<void>} */
 export async function writeRule(stage, { rule: name, poseMs }) {
@@ -87,22 +96,49 @@ class RuleForm {
       return stage.say('harm', lead, ' ', marked(verdict.error.message));
     }
 
-    const run = verdict.kind === 'lost' ? verdict.run : parseRun(rule.counterexamples[0]);
-    const film = await filmRule(stage.send, rule, run, answer);
-    signal.throwIfAborted();
+    if (verdict.kind === 'survived') return this.#showWin(answer, verdict.runs, signal);
+    return this.#showLoss(answer, verdict, signal);
+  }
+
+  /** @param {string} answer @param {number} runs @param {AbortSignal} signal */
+  async #showWin(answer, runs, signal) {
+    const { rule, stage } = this;
+    saveAnswer(rule.name, answer);
+
+    const film = await this.#start(parseRun(rule.counterexamples[0]), answer, signal);
+    stage.say('hint', `✓ Survived ${runs} runs. Here's one of them.`);
+    if ((await stage.picture.playTo(film.header.end)) && !signal.aborted) stage.finish();
+  }
+
+  /** @param {string} answer @param {RuleLoss} loss @param {AbortSignal} signal */
+  async #showLoss(answer, loss, signal) {
+    const { rule, stage } = this;
+    const { picture } = stage;
+    const { decision } = loss;
+
+    const film = await this.#start(loss.run, answer, signal);
+    stage.say('hint', 'One run breaks it. Watch.');
+    if (decision) {
+      if (!(await picture.playTo(decision.at))) return;
+      picture.offer(...decisionNote(picture, rule, decision));
+      await picture.linger();
+      signal.throwIfAborted();
+    }
 
     // After a panic, the run goes on with the node's own line, which isn't the reader's doing.
-    const panic = verdict.kind === 'lost' && verdict.decision?.panic ? verdict.decision : undefined;
-    if (verdict.kind === 'survived') saveAnswer(rule.name, answer);
-    stage.say(
-      'hint',
-      verdict.kind === 'survived' ? `Survived ${verdict.runs} runs. Here's one.` : 'Watch closely…',
-    );
-    stage.picture.show(film, film.begin);
-    if (!(await stage.picture.playTo(panic?.at ?? film.header.end)) || signal.aborted) return;
+    const isOver = Boolean(decision?.panic) || (await picture.playTo(film.header.end));
+    if (isOver && !signal.aborted) stage.say('harm', '✗ ', harmOf(film, loss));
+  }
 
-    if (verdict.kind === 'survived') stage.finish();
-    else stage.say('harm', '✗ ', harmOf(film, verdict));
+  /** @param {RuleRun} run @param {string} answer @param {AbortSignal} signal */
+  async #start(run, answer, signal) {
+    const { picture, send } = this.stage;
+    const film = await filmRule(send, this.rule, run, answer);
+    signal.throwIfAborted();
+
+    picture.offer();
+    picture.show(film, film.begin);
+    return film;
   }
 
   /** The first click gives a hint, and the second fills in an answer. */
@@ -125,4 +161,22 @@ function harmOf(film, { harm, decision }) {
   if (harm.kind === 'finding' && film.finding) return complaint(film, film.finding);
 
   return `Your rule panics: ${decision?.panic}.`;
+}
+
+/**
+ * The values with which the rule made its mistake, and a line to the server that ran it.
+ * @type {(picture: SceneStage['picture'], rule: RuleSpec, decision: Decision) => HTMLElement[]}
+ */
+function decisionNote(picture, rule, { node, inputs, result }) {
+  const centre = NOTE_PLACES[(picture.state?.servers.length ?? 1) - 1];
+  const line = lineBetween(centre, edge(picture.boxOf({ node }), centre));
+  const values = rule.inputs.map(([name], index) => h('div', null, `${name} = ${inputs[index]}`));
+
+  return [
+    placed(h('div', { className: 'pointer' }), line),
+    placed(
+      h('div', { className: 'decision' }, values, h('b', null, `→ ${result ?? 'panic'}`)),
+      centre,
+    ),
+  ];
 }
