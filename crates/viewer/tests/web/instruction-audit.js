@@ -109,8 +109,10 @@ async function pressInstruction(link, carrier) {
   const failure = link.nextElementSibling.textContent || figure.player?.error;
   if (failure) return [`${quoted(link)} fails: ${failure.trim()}`];
   if (lookOf(figure) === before) return [`${quoted(link)} changes nothing`];
-  const needed = REVEALED_MIN * Math.min(figure.offsetHeight, innerHeight);
-  return pixelsOnScreen(figure) < needed ? [`${quoted(link)} acts out of sight`] : [];
+
+  const frame = figure.querySelector(':scope > .frame') ?? figure;
+  const needed = REVEALED_MIN * Math.min(frame.offsetHeight, innerHeight);
+  return pixelsOnScreen(frame) < needed ? [`${quoted(link)} acts out of sight`] : [];
 }
 
 export async function linksToFigures() {
@@ -125,7 +127,7 @@ export async function linksToFigures() {
     const pin = link.closest('.pin');
     const isBeside = pin && getComputedStyle(pin).display === 'grid';
     let isAlone = false;
-    for (const fraction of isBeside ? [0.25, 0.9, 0.5] : [0.5]) {
+    for (const fraction of isBeside ? [0.25, 0.75, 0.5] : [0.5]) {
       await scrollTo(link, fraction);
       isAlone ||= !slots.some(isShown);
     }

@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { browser } from './browser.js';
 import { PAGES, TOUR, readPage } from './tour-assets.js';
+import { figure, find, violations } from './tour-reader.js';
 
 const DESKTOP = [1280, 800];
 const PHONE = [390, 844];
@@ -22,6 +23,9 @@ const lessons = chosen ?? PAGES.filter(name => readPage(name).includes('<div cla
 let page;
 before(async () => {
   page = await browser();
+  // A reader who returns gets the controls that they have earned, so every visit must be the first.
+  const source = "if (window === top && location.protocol === 'file:') localStorage.clear()";
+  await page.send('Page.addScriptToEvaluateOnNewDocument', { source });
   // Nothing then plays by itself, so there is nothing to wait for.
   const features = [{ name: 'prefers-reduced-motion', value: 'reduce' }];
   await page.send('Emulation.setEmulatedMedia', { features });
@@ -53,6 +57,57 @@ for (const name of lessons) {
   }
 }
 
+if (!chosen) describe('a shared figure', () => {
+  const raft = new URL('raft.html', TOUR);
+
+  it('follows the keyboard to a repeat, and keeps its state on the way back', async () => {
+    const lone = figure('raft-one-server');
+    await open(raft, PHONE);
+    await page.run(`${find('.instruction')}.focus()`);
+    await page.press(' ');
+    await page.until(`!${find('.instruction')}.ariaBusy && ${lone}?.closest('.repeat')`);
+    assert.match(await page.run(`${lone}.innerText`), /Your moves: crash S1/);
+    assert.deepEqual(await violations(page), []);
+
+    await page.run('scrollTo(0, 0)');
+    await page.until(`${lone}.closest('.opening')`);
+    assert.match(await page.run(`${lone}.innerText`), /Your moves: crash S1/);
+  });
+
+  it('gains controls when it is used, and with each section', async () => {
+    const lone = figure('raft-one-server');
+    await open(raft, DESKTOP);
+    await page.until(lone);
+    await page.run(`{
+      window.reached = [];
+      ${lone}.addEventListener('section', event => reached.push(event.detail));
+      ${lone}.insertAdjacentHTML('beforeend', \`<u data-later>used</u>
+        <u data-from="elections">elections</u> <u data-from="sources">sources</u>\`);
+    }`);
+    const shown = () => page.run(`[...${lone}.querySelectorAll('u')]
+      .filter(it => it.checkVisibility()).map(it => it.textContent)`);
+    assert.deepEqual(await shown(), []);
+
+    await page.run(`${lone}.querySelector('.play').click()`);
+    assert.deepEqual(await shown(), ['used']);
+
+    await page.run(`${find('#elections')}.scrollIntoView()`);
+    await page.until('reached.length > 1');
+    assert.deepEqual(await page.run('reached.slice(0, 2)'), ['the-plan-one-log', 'elections']);
+    assert.deepEqual(await shown(), ['used', 'elections']);
+  });
+
+  for (const size of [DESKTOP, PHONE]) {
+    it(`leaves a linked heading at the top at ${size.join('x')}`, async () => {
+      await open(new URL('#elections', raft), size);
+      await page.until(`${figure('raft-failover')}?.querySelector('.screen').picture`);
+      await page.settle();
+      const top = await page.run(`${find('#elections')}.getBoundingClientRect().top`);
+      assert.ok(Math.abs(top) < 100, `the heading is at ${top}`);
+    });
+  }
+});
+
 if (!chosen) describe('the check', () => {
   let directory;
   before(() => {
@@ -64,20 +119,21 @@ if (!chosen) describe('the check', () => {
   /** The Raft lesson with one mistake. */
   function damaged(text, replacement) {
     const html = readPage('raft.html');
-    assert.notEqual(html.replace(text, replacement), html);
+    assert.ok(html.replace(text, replacement) !== html, `the page lacks ${text}`);
     const file = join(directory, 'raft.html');
     writeFileSync(file, html.replace(text, replacement));
     return pathToFileURL(file);
   }
 
-  const style = css => ['</head>', `<style>${css}</style></head>`];
+  const style = css => ['<body', `<style>${css}</style><body`];
   const steps = title => [/(?<=<a data-shows="[^"]+" title=")[^"]+/, title];
   const prose = text => ['<h2 id="sources">', `<p>${text}</p>$&`];
+  const unpinned = '.pin-text { padding-top: 900px } .figure-slot { position: static !important }';
   const extraButtons = ['<div class="opening">', `$&${'<button>More</button>'.repeat(3)}`];
 
   const MISTAKES = [
     ['openingControls', DESKTOP, extraButtons, /opens with \d controls/],
-    ['linksToFigures', DESKTOP, style('.figure-slot { position: static !important }'), /without/],
+    ['linksToFigures', DESKTOP, style(unpinned), /without its figure/],
     ['linksToFigures', PHONE, style('.repeat { display: none }'), /without its figure/],
     ['linksToFigures', DESKTOP, steps('Start over'), /changes nothing/],
     ['linksToFigures', DESKTOP, steps('Click a server to = Dance'), /doesn't offer “Dance”/],

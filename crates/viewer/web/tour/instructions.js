@@ -4,9 +4,13 @@
  */
 import { h } from '../dom.js';
 import { liveFigure } from './figures.js';
+import { isFreshVisit } from './position.js';
 import { reachSectionOf } from './sections.js';
 import { SharedFigure } from './shared-figure.js';
 import { performSteps } from './steps.js';
+
+/** An instruction with at most this many characters stays on one line. */
+const SHORT = 22;
 
 /** Instructions run one after another, so that the steps of two never mix. */
 let queue = Promise.resolve();
@@ -22,6 +26,10 @@ export function enableInstructions() {
     const shared = new SharedFigure(placeholder, links);
     for (const link of links.filter(it => it.title)) makeButton(link, shared, placeholder);
   }
+
+  // The browser may already have scrolled to a heading that the new slots have moved.
+  const hasSlots = document.querySelector('.figure-slot');
+  if (hasSlots && isFreshVisit()) document.getElementById(location.hash.slice(1))?.scrollIntoView();
 }
 
 /**
@@ -33,6 +41,7 @@ function makeButton(link, shared, placeholder) {
   const failure = h('span', { className: 'instruction-failure', role: 'status' });
   link.removeAttribute('title');
   Object.assign(link, { className: 'instruction', role: 'button', tabIndex: 0 });
+  link.classList.toggle('short', `${link.textContent}`.length <= SHORT);
   link.after(failure);
 
   const perform = async () => {

@@ -14,19 +14,24 @@ const INPUTS = ['pointerdown', 'keydown', 'wheel', 'hashchange'];
  */
 export function keepPosition() {
   const key = `splitbrain-position/${location.pathname}`;
-  const [visit] = /** @type {PerformanceNavigationTiming[]} */ (
-    performance.getEntriesByType('navigation')
-  );
 
   try {
     const storage = sessionStorage;
     addEventListener('pagehide', () => storage.setItem(key, JSON.stringify(currentPosition())));
 
     const saved = storage.getItem(key);
-    if (saved && visit?.type !== 'navigate') restore(JSON.parse(saved));
+    if (saved && !isFreshVisit()) restore(JSON.parse(saved));
   } catch {
     // If storage is blocked, the browser's own position will do.
   }
+}
+
+/** Whether the reader came by a link, rather than by a reload or Back. */
+export function isFreshVisit() {
+  const [visit] = /** @type {PerformanceNavigationTiming[]} */ (
+    performance.getEntriesByType('navigation')
+  );
+  return visit?.type === 'navigate';
 }
 
 /** @returns {Position} */

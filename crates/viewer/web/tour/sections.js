@@ -25,7 +25,10 @@ export function enableSections() {
   /** @param {Element} heading */
   const isPassed = heading =>
     heading.checkVisibility() && heading.getBoundingClientRect().top < READING_LINE * innerHeight;
-  addEventListener('scroll', () => reach(headings().findLastIndex(isPassed)));
+  const update = () => reach(headings().findLastIndex(isPassed));
+  addEventListener('scroll', update);
+  // A link may lead straight to a later section.
+  if (scrollY > 0) requestAnimationFrame(update);
 }
 
 /** Reaches the section that contains this element. @param {Element} element */

@@ -46,8 +46,10 @@ export class SharedFigure {
     this.reveal();
   }
 
+  /** A prediction above the figure's frame may stay out of view. */
   reveal() {
-    this.carrier.scrollIntoView({ block: 'nearest' });
+    const frame = this.carrier.querySelector(':is(.stage, .chat) > .frame') ?? this.carrier;
+    frame.scrollIntoView({ block: 'nearest' });
   }
 
   #shownSlots() {
