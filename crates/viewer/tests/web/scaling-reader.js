@@ -18,6 +18,10 @@ export class Reader {
     return this.page.run(`${part(selector)}.innerText`);
   }
 
+  shows(selector) {
+    return this.page.run(`Boolean(${part(selector)}?.checkVisibility())`);
+  }
+
   press(name, parent = '') {
     return press(this.page, part(parent), name);
   }
@@ -36,8 +40,10 @@ export class Reader {
     await this.page.send('Input.insertText', { text });
   }
 
+  /** Before the first win, only a link leads to another level. */
   async openLevel(id) {
-    await this.click(`.levels [data-key=${id}]`);
+    if (await this.shows('.levels')) await this.click(`.levels [data-key=${id}]`);
+    else await this.page.run(`location.hash = 'design=v1/${id}/'`);
     await this.reach(id);
   }
 
@@ -48,6 +54,8 @@ export class Reader {
   /** Clicks through the picture and its controls until the board has this design. */
   async build(level, design) {
     const goal = await this.model.describe(level, design);
+    if (await this.page.run(`${GAME}.matches('.first-look')`)) await this.click('.board .tier');
+
     for (let code; (code = await this.code()) !== goal.code;) {
       const board = await this.model.open(code);
       const distance = it => chosenIndex(it, goal.design) - chosenIndex(it, board.design);

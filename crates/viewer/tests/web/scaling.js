@@ -114,6 +114,19 @@ for (const device of DEVICES) describe(device.name, () => {
     assert.match(await reader.text('.panel'), /You called it. 1 of 1 .*capacity/s);
   });
 
+  it('starts with one server, and offers the other levels after the first win', async () => {
+    const controls = await page.run(`[...${GAME}.querySelectorAll('button, summary')]
+      .filter(it => it.checkVisibility()).map(it => it.dataset.key ?? it.textContent)`);
+    assert.deepEqual(controls, ['import', 'app-0', 'Run']);
+    await checkAccessibility();
+
+    await reader.run();
+    assert.equal(await reader.shows('.levels'), false);
+    await reader.build(first.id, first.solutions[0]);
+    await reader.run();
+    assert.ok(await reader.shows('.levels [data-key=chat]'));
+  });
+
   it('links a lost bad day to its lesson, and repeats it after a fix', async () => {
     await reader.build(first.id, { cores: 4 });
     await reader.run();
@@ -183,6 +196,18 @@ describe('on any device', () => {
     await page.run(`localStorage.setItem('splitbrain-stars/scaling/${first.id}', '3')`);
     await reload();
     assert.match(await reader.text('.panel'), /3 stars here in an earlier version/);
+  });
+
+  it('offers every level to a reader who has played a later one, or follows a link', async () => {
+    await page.run(`localStorage.setItem('splitbrain-scaling/reads/draft', 'v1/reads/')`);
+    await reload();
+    assert.ok(await reader.shows('.levels [data-key=reads]'));
+
+    await page.run('localStorage.clear()');
+    await reload();
+    assert.equal(await reader.shows('.levels'), false);
+    await openLink(winning);
+    assert.ok(await reader.shows('.levels [data-key=reads]'));
   });
 
   it('grades an estimate', async () => {

@@ -22,7 +22,9 @@ export function boardView(game, playback, theme) {
       const layout = layOut(game.board, game.controls, width, height);
       scene = new Scene(game.board, layout, game.report ?? game.opening?.report ?? null);
       // A part that isn't there can't fail.
-      const cards = layout.cards.filter(card => game.step !== 'predict' || card.machines.length);
+      const cards = layout.cards
+        .filter(card => game.step !== 'predict' || card.machines.length)
+        .filter(card => !game.isFirstLook || card.tier === 'app');
       refill(targets, cards.map(card => target(game, card)));
     }
     return scene.draw(playback.time);
@@ -55,7 +57,7 @@ function target(game, card) {
     if (game.step === 'predict') return game.predict(tier);
     return isSlot ? game.add(tier) : game.select(tier);
   };
-  const element = button([content, isNew && newBadge()], onclick, {
+  const element = button([content, isNew && !game.isFirstLook && newBadge()], onclick, {
     className: isSlot ? 'tier slot' : 'tier',
     'aria-pressed': game.step === 'design' && game.tier === tier,
     'data-key': `${tier}-${region}`,

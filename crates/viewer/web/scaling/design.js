@@ -14,9 +14,18 @@ import { actions, button, heading, help, newBadge, pairs } from './widgets.js';
 
 /** @param {Game} game */
 export function designPanel(game) {
+  if (game.isFirstLook) return firstLook(game);
+
   const { tier } = game;
   const main = tier ? tierPanel(game, tier) : overview(game);
   return [borrowedNote(game), main, knownEstimates(game), hints(game)];
+}
+
+/** @param {Game} game */
+function firstLook({ opening }) {
+  return h('div', { className: opening ? 'callout lost' : 'callout' },
+    opening && heading(opening.headline),
+    h('p', null, h('b', null, 'Click the app server to change it.'), ' Then press Run.'));
 }
 
 /** @param {Game} game */

@@ -50,6 +50,8 @@ function assemble(game, theme, autoplay) {
     const { step, board, report } = game;
     Object.assign(element.dataset, { step, code: board.code, regions: board.regions.length });
     element.classList.toggle('has-report', Boolean(report));
+    element.classList.toggle('first-look', game.isFirstLook);
+    element.classList.toggle('one-level', !game.showsLevels);
     if (game.opening) playback.loadOpening(game.opening, autoplay);
     else playback.load(report);
   });

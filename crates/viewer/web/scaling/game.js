@@ -45,6 +45,10 @@ export class Game {
   /** How often the reader has missed the question in capacity-plan.js. */
   missedPlans = 0;
   notice = '';
+  /** A newcomer sees one server to click, until their first move. */
+  isFirstLook = true;
+  /** The other levels wait for a win, stored progress or a link. */
+  showsLevels = false;
   #pending = Promise.resolve();
   /** The latest simulation. @type {Promise<Scaling.Report | null> | null} */
   #simulation = null;
@@ -112,6 +116,12 @@ export class Game {
   /** @param {Partial<Game>} [changes] */
   update(changes) {
     Object.assign(this, changes);
+
+    const { progress } = this;
+    this.showsLevels ||= this.index > 0 || this.isBorrowed || progress.isPastFirstLevel;
+    const hasMoved = this.tier !== null || this.step !== 'design';
+    this.isFirstLook &&= !hasMoved && !this.showsLevels && !progress.hasPlayed(0);
+
     for (const listener of this.listeners) listener();
   }
 

@@ -1,5 +1,6 @@
 /** Draws a machine as a tank that fills with load, and the queue that piles up in front of it. */
 import { textWidth } from '../text.js';
+import { STATES } from '../vocabulary.js';
 import { centre } from './layout.js';
 
 /**
@@ -20,7 +21,7 @@ export const firstFitting = (texts, width, bold = false) =>
  * @type {(load: number) => string[]}
  */
 const tones = load =>
-  load >= 105 ? ['bad', 'bad-band'] : load >= 80 ? ['amber', 'band-1'] : ['green', 'band-2'];
+  load >= 105 ? ['bad', 'bad-band'] : load >= 80 ? ['amber', 'band-1'] : ['edge', 'grid'];
 
 /**
  * Each of the `lines` lists its wordings from longest to shortest. The first line is bold.
@@ -31,7 +32,7 @@ export function drawMachine(sheet, layer, cell, { load, isDown, role }, lines) {
   if (isDown) return drawCrashed(sheet, cell);
   const { x, y, w, h } = cell,
     r = Math.min(7, h / 4, w / 4),
-    [stroke, band] = load === null ? ['blue', 'band-0'] : tones(load),
+    [stroke, band] = load === null ? ['edge', 'panel'] : tones(load),
     texts = lines
       .map((wordings, nth) => firstFitting(wordings, w - 2, !nth))
       .filter(Boolean)
@@ -57,7 +58,7 @@ export function drawCores(sheet, { x, y, w, lane }, cores) {
   for (let nth = 0; nth < cores; nth++) {
     const left = x + w / 2 + ((nth % columns) - columns / 2) * pitch,
       top = y - 1 - Math.floor(nth / columns + 1) * pitch;
-    sheet.rect('bars', left, top, pitch * 0.8, pitch * 0.8, { r: 1, fill: 'blue' });
+    sheet.rect('bars', left, top, pitch * 0.8, pitch * 0.8, { r: 1, fill: 'edge' });
   }
 }
 
@@ -71,9 +72,12 @@ export function drawCrown(sheet, x, y, isPending) {
 function drawCrashed(sheet, box) {
   const { x, y } = centre(box),
     text = box.h >= 14 && firstFitting(['crashed', 'down'], box.w - 2, true);
-  sheet.rect('bars', box.x, box.y, box.w, box.h, { r: Math.min(7, box.h / 4), fill: 'ink' });
-  if (text) sheet.text('text', x, y, text, { anchor: 'middle', bold: true, fill: 'page' });
-  else drawCross(sheet, x, y, Math.min(box.w, box.h) / 3.5, 'page');
+  const { fill, stroke, width, dash } = STATES.down;
+  const look = { r: Math.min(7, box.h / 4), fill, stroke, width, dash };
+
+  sheet.rect('bars', box.x, box.y, box.w, box.h, look);
+  if (text) sheet.text('text', x, y, text, { anchor: 'middle', bold: true });
+  else drawCross(sheet, x, y, Math.min(box.w, box.h) / 3.5, 'bad');
 }
 
 /** @type {(sheet: Sheet, x: number, y: number, r: number, stroke: string) => void} */

@@ -84,8 +84,8 @@ export class Scene {
       name = regions.length > 1 ? firstFitting([`Users in ${region}`, region], card.w, true) : '';
     sheet.text('text', x, feet - 28, name || 'Users', { anchor: 'middle', bold: true });
     for (let nth = -3; nth <= 3; nth++) {
-      sheet.disc('bars', x + nth * 18, feet - 15, 4, { fill: 'amber' });
-      sheet.rect('bars', x + nth * 18 - 7, feet - 10, 14, 10, { fill: 'amber', r: 4 });
+      sheet.disc('bars', x + nth * 18, feet - 15, 4, { fill: 'muted' });
+      sheet.rect('bars', x + nth * 18 - 7, feet - 10, 14, 10, { fill: 'muted', r: 4 });
     }
   }
 

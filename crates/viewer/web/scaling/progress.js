@@ -27,6 +27,18 @@ export class Progress {
     store.set(storageKey(level, name), value);
   }
 
+  /** Whether the reader has anything stored for this level. @param {number} index */
+  hasPlayed(index) {
+    return this.#hasStars(index) || store.keys(storageKey(this.levels[index], '')).length > 0;
+  }
+
+  /** Whether the reader has won the first level, seen its solution or played a later one. */
+  get isPastFirstLevel() {
+    const [first, ...later] = this.levels;
+    const hasSolved = this.#hasStars(0) || Boolean(this.get(first, 'solution-shown'));
+    return hasSolved || later.some((_, position) => this.hasPlayed(position + 1));
+  }
+
   /** The winning design with the most stars. @param {number} index */
   best(index) {
     const [stars, code = ''] = this.get(this.levels[index], 'best').split(' ');
@@ -120,6 +132,11 @@ export class Progress {
     const { right, total } = this.predictions;
     this.set(GAME, 'right-predictions', `${right + Number(isRight)}`);
     this.set(GAME, 'predictions', `${total + 1}`);
+  }
+
+  /** @param {number} index */
+  #hasStars(index) {
+    return this.stars.of(index) > 0 || this.earlierStars.of(index) > 0;
   }
 
   #seed() {

@@ -75,7 +75,7 @@ export function drawMark(sheet, { x, y, mark }, r) {
   const tip = r * 1.3,
     diamond = [x - tip, y, x, y - tip, x, y + tip, x + tip, y, x, y + tip, x, y - tip];
   switch (mark) {
-    case 'read': return sheet.disc('front', x, y, r, { fill: 'blue', stroke: 'page' });
+    case 'read': return sheet.disc('front', x, y, r, { fill: 'violet', stroke: 'page' });
     case 'write': return sheet.areas('front', diamond, 'plum');
     case 'photo':
       return sheet.rect('front', x - r, y - r, 2 * r, 2 * r, { fill: 'cyan', stroke: 'page', r: 2 });
