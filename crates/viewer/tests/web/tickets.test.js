@@ -1,10 +1,12 @@
-/** The story says that its last shop is Raft, so random faults must never harm a customer of it. */
+/** The story's claims about its shop: the reader causes each failure, and the last shop is safe. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 
 import { generateRun } from '../../web/rules/generate.js';
 import { trialScript } from '../../web/rules/runs.js';
 import { ALICE, BOB, REMEDY, tell } from '../../web/tickets/cast.js';
+import { filmScene } from '../../web/tickets/films.js';
+import { SCENES } from '../../web/tickets/scenes.js';
 import { send } from './rules/headless.js';
 
 const RUNS = 400;
@@ -60,4 +62,16 @@ test('the same runs harm somebody if the shop lacks the last of the rules of Raf
     if (findings.includes('ALWAYS-VIOLATED')) return;
   }
   assert.fail('no run found any harm');
+});
+
+test("no scene has a finding without the reader's move", async () => {
+  const harmful = [];
+  for (const [scene, plan] of Object.entries(SCENES).filter(([, { cue }]) => cue)) {
+    if (!(await filmScene(send, plan)).finding) continue;
+
+    const steps = plan.steps.slice(plan.steps.indexOf(';'));
+    assert.equal((await filmScene(send, { ...plan, steps })).finding, null, scene);
+    harmful.push(scene);
+  }
+  assert.equal(harmful.length, 8);
 });

@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 
 import { SCENES } from '../../web/tickets/scenes.js';
 import { browser } from './browser.js';
+import { firefox } from './firefox.js';
 import { CONTROL, STORY, StoryReader } from './story-reader.js';
 import { readAsset } from './tour-assets.js';
 import { find, savedBy, violations } from './tour-reader.js';
@@ -34,8 +35,12 @@ const ENDINGS = {
   'one-seller': ONE_OWNER,
   'is-paris-dead': { ...SHARED_SEAT, '.leader .name': ['Paris', 'Tokyo'] },
   'take-a-vote': { '.receipt': ['Seat 2 30 €'], '.entry.waiting': ['Alice: seat 2'] },
-  'paris-returns': SHARED_SEAT,
-  'number-the-leaders': { '.leader .name': ['Tokyo'], '.receipt': ['Sold out', 'Seat 2 30 €'] },
+  'paris-returns': { ...SHARED_SEAT, '.entry.harm': ['Alice: seat 2'] },
+  'number-the-leaders': {
+    '.entry.harm': [],
+    '.leader .name': ['Tokyo'],
+    '.receipt': ['Sold out', 'Seat 2 30 €'],
+  },
   'a-gap': SHARED_SEAT,
   'number-the-sales': ONE_OWNER,
   'too-soon': { ...SHARED_SEAT, '.entry': ['1 Bob: seat 2', '1 Bob: seat 2'] },
@@ -280,4 +285,22 @@ describe('the story', () => {
     await reader.write(RULES['tickets-repeat'].right[1]);
     await checkEnding(reader, ENDINGS['pay-once']);
   });
+});
+
+it('plays a scene and judges a rule in Firefox', async () => {
+  const other = await firefox(mkdtempSync(join(folder, 'firefox-')));
+  const reader = new StoryReader(other, 'touch');
+
+  try {
+    await other.size(1280, 800);
+    await reader.open('#another-silence');
+    await reader.use();
+    assert.match(await reader.outcome(), /pays twice/);
+
+    await reader.next();
+    await reader.write(RULES['tickets-repeat'].right[0]);
+    assert.deepEqual(await reader.textsOf('.receipt'), ['Seat 2 30 €']);
+  } finally {
+    await other.close();
+  }
 });

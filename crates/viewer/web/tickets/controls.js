@@ -1,10 +1,11 @@
 /** The buttons and links that lie on top of the drawing. */
 import { h } from '../dom.js';
-import { LIMA } from './cast.js';
+import { LIMA, PARIS } from './cast.js';
 import { MIDDLE } from './layout.js';
 
 /** Room around the thing that a button covers, in the drawing's units. */
 const MARGIN = 8;
+const TAB_HEIGHT = 18;
 
 /** @type {<T extends HTMLElement>(element: T, place: object) => T} */
 export function placed(element, place) {
@@ -31,7 +32,11 @@ export function cueButton(cue, box, text, onclick) {
   const side = box.x < MIDDLE - 50 ? 'from-left' : box.x > MIDDLE + 50 ? 'from-right' : '';
   const className = `cue ${labelPlace(cue)} ${side}`;
 
-  return cover(box, { className, onclick }, h('span', null, text));
+  // A server's awning or term stands above its box.
+  const above = cue.node !== undefined && cue.node >= PARIS ? TAB_HEIGHT * box.scale : 0;
+  const whole = { ...box, y: box.y - above / 2, h: box.h + above };
+
+  return cover(whole, { className, onclick }, h('span', null, text));
 }
 
 /** Where a label hides nothing. @param {Cue} cue */

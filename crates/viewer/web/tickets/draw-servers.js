@@ -33,14 +33,18 @@ function link(state, boxes, pair) {
 }
 
 /** @type {(state: Snapshot, server: Server, box: Footprint, look: ShopLook) => DrawnPart} */
-function card({ remedies, servers }, server, box, look) {
+function card(shop, server, box, look) {
+  const { remedies, servers } = shop;
   const { node, isDown, role, entries, timer } = server;
   const name = servers.length === 1 ? 'Shop' : NAMES[node];
   const state = isDown ? 'down' : role === 'follower' ? '' : role;
   const clock = isDown ? '' : clockOf(server, remedies, look);
 
   const rowsMax = servers.length > 2 ? 3 : 4;
-  const rows = entries.map((entry, index) => row(entry, entries.slice(0, index), remedies, look));
+  const rows = entries.map((entry, index) => {
+    const repeats = entries.slice(0, index).filter(({ id }) => id === entry.id).length;
+    return row(shop, entry, repeats, look);
+  });
   return part(
     ['server', state, NAMES[node].toLowerCase(), `of-${servers.length}`],
     { key: node, ...box },
@@ -63,16 +67,16 @@ function clockOf({ wallMs, counter, term }, remedies, { hidesClocks }) {
   return remedies >= REMEDY.term ? `term ${term}` : '';
 }
 
-/**
- * @type {(entry: LedgerEntry, earlier: LedgerEntry[], remedies: number,
- * look: ShopLook) => DrawnPart}
- */
-function row(entry, earlier, remedies, look) {
+/** @type {(state: Snapshot, entry: LedgerEntry, repeats: number, look: ShopLook) => DrawnPart} */
+function row({ remedies, servers }, entry, repeats, look) {
   const { id, node, outcome, seat, isConfirmed } = entry;
-  const repeats = earlier.filter(other => other.id === id).length;
-  const isHarm = outcome === 'denied' || (outcome === 'paid' && repeats > 0);
+  // If ledgers differ, one server can sell a seat that another knows to be taken.
+  const copies = servers.flatMap(({ entries }) => entries.filter(other => other.id === id));
+  const isSold =
+    outcome === 'paid' || copies.some(copy => copy.isConfirmed && copy.outcome === 'paid');
+  const isHarm = outcome === 'denied' || (isSold && (repeats > 0 || outcome === 'taken'));
 
-  const what = { paid: `seat ${seat}`, taken: 'sold out' }[outcome] ?? 'refund';
+  const what = isSold ? `seat ${seat}` : outcome === 'taken' ? 'sold out' : 'refund';
   const words = outcome ? `${NAMES[node]}: ${what}` : `${NAMES[node]} leads`;
   const number = numberOf(entry, remedies, look);
 

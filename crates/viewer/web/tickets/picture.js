@@ -101,7 +101,7 @@ export class Picture {
     if (link) return { ...lineBetween(...endsOf(boxes, ...link)), w: 36, h: 36, scale: 1 };
     if (clock !== undefined) {
       const { x, y, h: height } = boxes[clock];
-      return { x, y: y - height / 2 - 9, w: 64, h: 32, scale: 1 };
+      return { x, y: y - height / 2 - 10, w: 52, h: 22, scale: 1 };
     }
 
     const letter = this.#inFlight.find(

@@ -9,7 +9,8 @@ const buys = (customer, server) => tell(customer, `buy 2 at ${nodeId(server)}`);
 
 /** Only the script calls elections, and customers wait for as long as it takes. */
 const STEERED = 'patience 1000; timeout-ms 100000';
-const RACE = `${buys(ALICE, PARIS)}; wait 5ms; ${buys(BOB, TOKYO)}`;
+/** Bob comes late enough for Tokyo to hear of Alice's ticket, unless the link is cut. */
+const RACE = `${buys(ALICE, PARIS)}; wait 55ms; ${buys(BOB, TOKYO)}`;
 const MISSED_SALE = `${buys(ALICE, PARIS)}; wait 30ms`;
 const CRASH_BEFORE_REPAIR = 'crash n4; wait 30ms; expire Election of n6; wait 75ms';
 
