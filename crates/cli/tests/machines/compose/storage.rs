@@ -242,18 +242,20 @@ fn a_time_in_a_line_does_not_hide_its_other_words() {
 }
 
 #[test]
-fn a_file_is_left_out_because_of_its_use_and_not_its_name() {
+fn a_files_use_outweighs_its_name() {
     let count = "touch $F; n=$(cat $F | wc -l); echo $n,$QUERY_STRING >> $F";
     let misnamed = with_workers("named-log", "data", &format!("F=audit.log; {count}"), "sleep 999");
     misnamed.run(RACES, 1, &["RACE-DATA", "audit.log"]);
 
     // This log says whether the request had to wait, which only happens in an overlap.
     let locked = format!(
-        "until mkdir lock; do echo waiting >> diary.txt; sleep 0.1; done
-         F=invoices.csv; {count}; rmdir lock; echo done >> diary.txt"
+        "echo $REQUEST_METHOD >> diary.txt; if [ $REQUEST_METHOD = POST ]; then
+         until mkdir lock; do echo waiting >> diary.txt; sleep 0.1; done
+         F=invoices.csv; {count}; rmdir lock; fi"
     );
-    let start = "echo $(date +%T) started >> diary.txt; sleep 999";
-    let logged = without_faults(with_workers("unnamed-log", "data", &locked, start));
+    let logged = without_faults(with_workers("unnamed-log", "data", &locked, "sleep 999"));
+    let system = std::fs::read_to_string(logged.here.join("system.toml")).expect("it was written");
+    logged.write("system.toml", &system.replace("}]", "}, { get = '{app}/cgi-bin/order' }]"));
     logged.run(RACES, 0, &["passed", "races in the logs, caches or sessions in"]);
 }
 

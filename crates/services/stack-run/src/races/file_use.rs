@@ -1,19 +1,13 @@
-//! Finds the shared files that may rightly differ between two trials, by how a visit uses them.
+//! Finds the shared files that may rightly differ between two trials.
 //!
-//! A file's name plays no part in that, except that its directory and its extension say which of
-//! the known files a new one resembles.
+//! The way in which a visit uses a file decides. But an unread ledger is used like a log, and an
+//! account like a session, so the file's name breaks those ties.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use splitbrain_stack_model::collect::set_of;
-
-const NEW_DATA: (Writer, Change) = (Writer::Write, Change::Created);
-
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Writer {
-    /// It had a line with a time before the first request, unlike the header of a table.
-    Startup,
     /// A request whose method says that it changes nothing.
     Read,
     Write,
@@ -45,99 +39,99 @@ impl FileUses {
         self.read.insert(place);
     }
 
-    /// Whether a file holds data, rather than a log, a cache or a session.
-    pub(crate) fn is_data(&self, place: &Path) -> bool {
+    /// Whether a file is a log, a cache or a session.
+    pub(crate) fn is_bookkeeping(&self, place: &Path, has_such_name: bool) -> bool {
         if self.changes.contains_key(place) {
-            return self.is_known_data(place);
+            return self.is_filled_by_reads(place) || has_such_name && !self.is_worked_on(place);
         }
 
-        // This one has a generated name, or only appears after an error.
-        let known_in = |directory: &Path| {
-            let known = self.changes.keys().filter(|known| known.starts_with(directory));
-            Some(Vec::from_iter(known)).filter(|known| !known.is_empty())
-        };
-        let mut directories = place.ancestors().filter(|it| !it.as_os_str().is_empty());
-        let mut neighbors = directories.find_map(known_in).unwrap_or_default();
-        neighbors.retain(|known| self.is_known_data(known));
-
-        let is_only_created = |it: &&&PathBuf| self.changes[**it].iter().eq([&NEW_DATA]);
-        let created = neighbors.iter().filter(is_only_created);
-        let has_any_extension = set_of(created.map(|known| known.extension())).len() > 1;
-        has_any_extension || neighbors.iter().any(|known| known.extension() == place.extension())
+        // The next entry of a cache has a new name.
+        let is_neighbor = |known: &&PathBuf| known.parent() == place.parent();
+        let neighbors = Vec::from_iter(self.changes.keys().filter(is_neighbor));
+        let is_in_cache = neighbors.len() > 1 && neighbors.iter().all(|it| self.is_cached(it));
+        has_such_name || is_in_cache
     }
 
-    fn is_known_data(&self, place: &Path) -> bool {
+    fn is_filled_by_reads(&self, place: &Path) -> bool {
         let changes = &self.changes[place];
-        let has_writer = |writer| changes.iter().any(|(own, _)| *own == writer);
-        let has_change = |change| changes.iter().any(|(_, own)| *own == change);
-        let is_read = self.read.contains(place);
+        let only_grows = changes
+            .iter()
+            .all(|(_, change)| !matches!(change, Change::Rewritten | Change::Removed));
+        let has_read = changes.iter().any(|(writer, _)| *writer == Writer::Read);
 
-        let only_grows = !has_change(Change::Rewritten) && !has_change(Change::Removed);
-        let grows_without_writes = has_writer(Writer::Read) || has_writer(Writer::Startup);
-        let is_log = only_grows && !is_read && grows_without_writes;
+        let is_log = only_grows && has_read && !self.read.contains(place);
+        is_log || self.is_cached(place)
+    }
 
-        // A write removes what is cached, and leaves it to a read to put it back.
+    /// A write removes what is cached, and leaves it to a read to put it back.
+    fn is_cached(&self, place: &Path) -> bool {
+        let changes = &self.changes[place];
         let is_filled_by_write =
             changes.iter().any(|it| it.0 == Writer::Write && it.1 != Change::Removed);
-        let is_cache = changes.contains(&(Writer::Read, Change::Created)) && !is_filled_by_write;
+        let is_created_by_read = changes.contains(&(Writer::Read, Change::Created))
+            || changes.contains(&(Writer::Read, Change::CreatedWithCookie));
+        is_created_by_read && !is_filled_by_write
+    }
 
-        let is_session = has_change(Change::CreatedWithCookie) && is_read;
-        !is_log && !is_cache && !is_session
+    /// Whether it is read, and changed by writes alone, without being the session of a cookie.
+    fn is_worked_on(&self, place: &Path) -> bool {
+        let mut changes = self.changes[place].iter();
+        self.read.contains(place)
+            && changes.all(|it| it.0 == Writer::Write && it.1 != Change::CreatedWithCookie)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::Change::{Appended, Created, CreatedWithCookie, Removed, Rewritten};
-    use super::Writer::{Read, Startup, Write};
+    use super::Writer::{Read, Write};
     use super::*;
 
-    fn uses(files: &[(&str, &[(Writer, Change)])], read: &[&str]) -> FileUses {
+    type Changes<'a> = &'a [(Writer, Change)];
+
+    fn uses(files: &[(&str, Changes<'_>)]) -> FileUses {
         let mut uses = FileUses::default();
         for (place, changes) in files {
             for (writer, change) in *changes {
                 uses.note_change(place.as_ref(), *writer, *change);
             }
         }
-        read.iter().for_each(|place| uses.note_read(place.into()));
         uses
     }
 
-    #[test]
-    fn a_file_is_judged_by_its_use() {
-        let cases: [(&[(Writer, Change)], bool, bool); 9] = [
-            (&[(Read, Appended), (Write, Appended)], false, false),
-            (&[(Startup, Appended), (Write, Appended)], false, false),
-            (&[(Read, Created), (Write, Removed)], true, false),
-            (&[(Write, CreatedWithCookie), (Write, Rewritten)], true, false),
-            (&[(Write, Appended)], false, true),
-            (&[(Startup, Appended), (Write, Rewritten)], false, true),
-            (&[(Read, Appended), (Write, Appended)], true, true),
-            (&[(Read, Created), (Write, Rewritten)], true, true),
-            (&[(Read, Rewritten)], true, true),
-        ];
-
-        for (number, (changes, is_read, is_data)) in cases.into_iter().enumerate() {
-            let read: &[&str] = if is_read { &["data/file"] } else { &[] };
-            let uses = uses(&[("data/file", changes)], read);
-            assert_eq!(uses.is_data("data/file".as_ref()), is_data, "case {number}");
+    /// Whether a file is left out with an ordinary name, and with one such as `audit.log`.
+    fn is_left_out(changes: Changes<'_>, is_read: bool) -> [bool; 2] {
+        let mut uses = uses(&[("data/file", changes)]);
+        if is_read {
+            uses.note_read("data/file".into());
         }
+        [false, true].map(|has_such_name| uses.is_bookkeeping("data/file".as_ref(), has_such_name))
     }
 
     #[test]
-    fn a_new_file_is_like_its_nearest_neighbors() {
-        let job: &[_] = &[(Write, Created)];
-        let uses = uses(&[("data/new/1.job", job), ("data/a/b/c.job", &[(Read, Created)])], &[]);
-        let is_data = |place: &str| uses.is_data(place.as_ref());
-
-        assert!(is_data("data/new/2.job") && is_data("data/failed/2.job"));
-        assert!(!is_data("data/a/d/e.job") && !is_data("data/errors.txt"));
-        assert!(!is_data("other/2.job"));
+    fn a_clear_use_decides_whatever_the_name() {
+        assert_eq!(is_left_out(&[(Read, Appended), (Write, Appended)], false), [true; 2]);
+        assert_eq!(is_left_out(&[(Read, Created), (Write, Removed)], true), [true; 2]);
+        assert_eq!(is_left_out(&[(Write, Appended)], true), [false; 2]);
+        assert_eq!(is_left_out(&[(Write, Created), (Write, Rewritten)], true), [false; 2]);
     }
 
     #[test]
-    fn a_generated_extension_says_nothing() {
-        let uses = uses(&[("data/up.x1", &[NEW_DATA]), ("data/up.k7", &[NEW_DATA])], &[]);
-        assert!(uses.is_data("data/up.q2".as_ref()));
+    fn the_name_breaks_a_tie() {
+        let account = [(Write, CreatedWithCookie), (Write, Rewritten)];
+
+        assert_eq!(is_left_out(&[(Write, Appended)], false), [false, true]);
+        assert_eq!(is_left_out(&account, true), [false, true]);
+        assert_eq!(is_left_out(&[(Read, Created), (Write, Rewritten)], true), [false, true]);
+    }
+
+    #[test]
+    fn a_new_file_is_compared_unless_it_is_in_a_cache() {
+        let (entry, order): (Changes<'_>, Changes<'_>) = (&[(Read, Created)], &[(Write, Created)]);
+        let uses = uses(&[("data/a/1", entry), ("data/a/2", entry), ("data/orders/1.csv", order)]);
+        let is_left_out = |place: &str| uses.is_bookkeeping(place.as_ref(), false);
+
+        assert!(is_left_out("data/a/3"));
+        assert!(!is_left_out("data/orders/1.refund") && !is_left_out("data/failed/1"));
     }
 }

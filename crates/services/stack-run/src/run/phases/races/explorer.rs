@@ -313,14 +313,15 @@ fn is_first_of_its_write(driver: &Driver<'_, '_>, pair: &Pair) -> bool {
 fn suspect(driver: &Driver<'_, '_>, pair: &Pair, schedule: usize) -> Suspect {
     let steps = plan::steps_under_test(driver.run.system, &driver.steps, pair);
 
-    // Whether such a table only keeps the books depends on the whole visit.
+    // Whether a file or such a table only keeps the books depends on the whole visit.
     let is_in_question = |table: &Table| {
         let mut reads = driver.steps.iter().filter(|step| step.is_read);
         let is_written_by_read = reads.any(|step| step.stores.contains(&table.name));
         is_written_by_read || table.grows_when_idle
     };
-    let needs_all =
-        driver.database.tables.iter().any(is_in_question) || matches!(pair.kind, PairKind::Days(_));
+    let needs_all = driver.database.tables.iter().any(is_in_question)
+        || driver.database.files.are_written()
+        || matches!(pair.kind, PairKind::Days(_));
 
     Suspect {
         pair: pair.clone(),

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use splitbrain_machine::shared_files::{FileChange, FileContents};
 use splitbrain_machine::storage::Contents;
 use splitbrain_stack_model::config::System;
+use splitbrain_stack_model::text::sounds_like_bookkeeping;
 
 use crate::races::facts::{Fact, FactKind, Ids, MASKED, Row};
 use crate::races::file_use::{Change, FileUses, Writer};
@@ -90,12 +91,7 @@ impl Files {
                 other => other,
             };
             self.uses.note_change(place, writer, change);
-
-            let Known { name, original, .. } = &self.known[place];
-            self.places.insert(ids.replace(name.clone()), place.clone());
-            if original.as_deref().is_some_and(has_time) {
-                self.uses.note_change(place, Writer::Startup, Change::Appended);
-            }
+            self.places.insert(ids.replace(self.known[place].name.clone()), place.clone());
         }
     }
 
@@ -108,6 +104,11 @@ impl Files {
     pub(super) fn is_set_aside(&self, fact: &Fact) -> bool {
         let place = fact.file_name(NAME).and_then(|name| self.places.get(name));
         place.is_some_and(|place| !self.is_compared(place))
+    }
+
+    /// Whether the steps write to any, so that the whole visit is needed to judge them.
+    pub(super) fn are_written(&self) -> bool {
+        !self.places.is_empty()
     }
 
     /// The groups in which the steps write to such files.
@@ -130,8 +131,9 @@ impl Files {
 
     fn is_compared(&self, place: &Path) -> bool {
         let Some(known) = self.known.get(place) else { return false };
-        !known.is_excluded
-            && (known.is_included || !self.are_uses_known || self.uses.is_data(place))
+        let has_such_name = known.name.split('/').any(sounds_like_bookkeeping);
+        let is_set_aside = self.are_uses_known && self.uses.is_bookkeeping(place, has_such_name);
+        !known.is_excluded && (known.is_included || !is_set_aside)
     }
 
     /// Starts afresh after the storage has been reset.
@@ -200,13 +202,13 @@ fn name_of(system: &System, place: &Path) -> String {
     labelled.as_deref().unwrap_or(place).display().to_string()
 }
 
-fn has_time(file: &Row) -> bool {
-    let fact = Fact::new(FactKind::File, "", file, &Ids::default());
-    fact.values().any(|value| value.contains(MASKED))
-}
-
 /// Whether a file has only gained lines. A single line of JSON is not stored as a line.
 fn has_grown(old: &Row, new: &Row) -> bool {
+    // Of a large or binary file, only the size is known.
+    if let Some(bytes) = new.get("bytes") {
+        return old.get("bytes").and_then(Value::as_u64) < bytes.as_u64();
+    }
+
     let Some(Value::Array(lines)) = new.get("lines") else {
         return old.get("lines").is_some_and(|lines| *lines == json!([]));
     };
