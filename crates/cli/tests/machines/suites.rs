@@ -132,6 +132,14 @@ fn a_write_that_a_test_expects_to_be_rejected_is_overlapped_with_its_cause() {
     assert_eq!(record(&here, "", "ban_after_bonus", 0, &["are unchanged"]), list);
 
     check(&here, "sim system.toml --only-races", 1, &["POST /bonus overlaps POST /ban"]);
+
+    // The recorded status is not the owner's, but this comment is.
+    let header = "/ban\"\nheaders.Authorization = \"Bearer {token}\"";
+    edit(&here, header, "/ban\"\nheaders = { Authorization = \"Bearer {token}\" } # Mine.");
+    write(&here, "app.py", &read(here.join("app.py")).replace("409", "422"));
+    let replaced = record(&here, "", "ban_after_bonus", 0, &["replaced POST /ban after"]);
+    assert!(replaced.contains("expect = 422") && !replaced.contains("409"), "{replaced}");
+    assert!(replaced.contains(&format!("{header} # Mine.\n")), "{replaced}");
 }
 
 #[test]

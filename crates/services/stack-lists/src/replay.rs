@@ -99,7 +99,8 @@ impl Standard<'_> {
             let is_success = (200..end).contains(&response.status)
                 && request.allows(response.status)
                 || request.expected.contains(&response.status);
-            return (!is_success).then(|| ("a 2xx status".into(), outcome(response)));
+            let expected = request.expected.first().map_or("a 2xx status".into(), u16::to_string);
+            return (!is_success).then(|| (expected, outcome(response)));
         };
 
         let outcomes = || Some((outcome(&recorded.response), outcome(response)));

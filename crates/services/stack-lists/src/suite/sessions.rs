@@ -176,8 +176,12 @@ impl<'a> Cutter<'a> {
 
         for pair in (0..self.requests.len()).filter_map(|it| Pair::ending_at(self.requests, it)) {
             // The writes of a user that all tests share only meet by chance.
-            let Linked { user, is_usable, .. } = &self.requests[pair.second];
-            if *is_usable && user.is_some() && self.writes_by[user].len() > MANY_WRITES {
+            let Linked { user, is_usable, objects, .. } = &self.requests[pair.second];
+            let writes = self.writes_by.get(user).map_or(0, Vec::len);
+            let is_shared_user = user.is_some() && writes > MANY_WRITES;
+            let guards_object =
+                !is_usable && !objects.is_disjoint(&self.requests[pair.first].objects);
+            if is_shared_user && !guards_object {
                 continue;
             }
 

@@ -10,6 +10,7 @@ use anyhow::{Result, anyhow, ensure};
 use splitbrain_core::Fingerprint;
 use splitbrain_stack_lists::client_draft::Headers;
 use splitbrain_stack_lists::regex;
+use splitbrain_stack_lists::suite::routes_in;
 use splitbrain_stack_model::config::METHODS;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -51,7 +52,7 @@ pub(super) struct SavedRequest {
     /// Its method and URL, with `*` for each placeholder.
     pub(super) route: String,
     pub(super) comments: Vec<Comment>,
-    /// Where the value of each of its keys ends.
+    /// Where the last line of each of its keys ends, before the line break.
     pub(super) value_ends: BTreeMap<String, usize>,
     /// Where each of its `SETTINGS` is, and its line without a comment.
     pub(super) settings: BTreeMap<String, (Range<usize>, String)>,
@@ -139,9 +140,16 @@ impl SavedSession {
         });
         let checksum = format!("{:08x}", Fingerprint::of(&Vec::from_iter(contents)).0 >> 32);
 
+        let name = string("session");
+        let is_pair = name.as_ref().is_some_and(|name| routes_in(name).count() > 1);
+        let read = |(position, request)| {
+            let ends_pair = is_pair && position + 1 == requests.len();
+            SavedRequest::read(text, request, ends_pair)
+        };
+
         Self {
-            name: string("session"),
-            requests: requests.iter().map(|request| SavedRequest::read(text, request)).collect(),
+            name,
+            requests: requests.iter().enumerate().map(read).collect(),
             is_edited: string("checksum").as_ref() != Some(&checksum),
             checksum,
         }
@@ -149,7 +157,7 @@ impl SavedSession {
 }
 
 impl SavedRequest {
-    fn read(text: &str, request: &Spanned<DeValue<'_>>) -> Self {
+    fn read(text: &str, request: &Spanned<DeValue<'_>>, ends_pair: bool) -> Self {
         let mut lines = lines_of(text, request);
         let header = lines.start..line_end(text, request.span().end);
         let is_note = |line: &&str| line.trim().is_empty() || line.trim().starts_with('#');
@@ -162,9 +170,10 @@ impl SavedRequest {
         let route =
             regex!(r"\?.*|[^/ ]*\{[^/?]*").replace_all(&url.unwrap_or_default(), "*").into_owned();
 
-        // A read only expects an error if the recording had one, which a new one may not.
+        // These only expect an error because the recording had one, and a new one may differ.
+        let may_be_rejected = ends_pair || route.starts_with("get ");
         let is_recorded = |key: &str, value: &Spanned<DeValue<'_>>| {
-            key == "expect" && route.starts_with("get ") && text[value.span()].starts_with('4')
+            key == "expect" && may_be_rejected && text[value.span()].starts_with('4')
         };
         let settings =
             fields(request).filter(|(key, it)| SETTINGS.contains(key) && !is_recorded(key, it));
@@ -174,7 +183,8 @@ impl SavedRequest {
         let settings = settings.collect();
 
         let comments = comments(text, &lines, request);
-        let value_ends = fields(request).map(|(key, it)| (key.to_owned(), it.span().end)).collect();
+        let value_end = |value| text[..lines_of(text, value).end].trim_end().len();
+        let value_ends = fields(request).map(|(key, it)| (key.to_owned(), value_end(it))).collect();
         Self { lines, header, route, comments, value_ends, settings }
     }
 
