@@ -95,16 +95,16 @@ const copies = player =>
   labels(player).filter(({ size }) => size === 20).sort((a, b) => a.x - b.x).map(it => it.text);
 
 test('the two copies of a shard differ, and the newer one is deleted', async () => {
-  const player = await open('two-owners', 1);
+  const player = await open('two-owners', 2);
   assert.deepEqual(copies(player), ['Oak Ave', 'Elm St']);
   assert.ok(texts(player).includes('two owners'));
 
-  player.reach(2);
+  player.reach(3);
   assert.ok(['✗ deleted', '✗ Elm St'].every(text => texts(player).includes(text)));
 });
 
 test('without the bug, a shard never has two owners, and ends with the new address', async () => {
-  const player = await open('two-owners', 3, 'bug=');
+  const player = await open('two-owners', 4, 'bug=');
   const { begin, header: { end } } = player.film;
 
   for (let time = begin; time <= end; time += 2 * MILLISECOND) {

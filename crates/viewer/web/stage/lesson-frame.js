@@ -211,11 +211,14 @@ function settings(tasks) {
     const it = toggle(player, `Bug: ${bugInWords(player, bug)}`, () => player.bug === bug, flip);
     return onlyWhen(player, it, () => tasks.needsSwitch(bug));
   });
+  // A view can keep all sliders but one for the tasks that need them.
+  const args = player.film.lesson.views.flatMap(view => view.args);
+  const featured = args.find(arg => arg.startsWith('only '))?.slice('only '.length) ?? '';
   const sliders = [...scriptSliders(player), ...networkSliders(player)].map(it =>
     onlyWhen(player, it, () =>
       tasks.isActive
         ? tasks.needs('slider', name => Boolean(it.textContent?.startsWith(name)))
-        : Boolean(player.film.header.load),
+        : Boolean(player.film.header.load) && Boolean(it.textContent?.startsWith(featured)),
     ),
   );
   return [...switches, ...sliders];

@@ -5,9 +5,9 @@ import { BATCH_MS, hasHotShard } from './model.js';
 /** @typedef {[headline: string, detail: string, tone?: 'good' | 'bad']} Explanation */
 
 export const GOALS = {
-  duplicate: 'You have split the database in two. Give two orders the same ID.',
-  hot: 'UUIDs never repeat. Send every new order to one shard.',
-  snowflake: 'Each server has its own number. Make one repeat an ID anyway.',
+  duplicate: 'Give two orders the same ID.',
+  hot: 'With UUIDs, send every new order to one shard.',
+  snowflake: 'Make a server repeat a Snowflake ID.',
 };
 
 const INTRODUCTIONS = {

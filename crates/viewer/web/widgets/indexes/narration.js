@@ -5,8 +5,8 @@ import { FAST_MS, SLOW_MS, emailShard, problem, rowShard } from './model.js';
 /** @typedef {[headline: string, detail: string]} Explanation */
 
 export const GOALS = {
-  'fan-out': 'Ann is on shard 3. Delay her login without slowing that shard.',
-  stale: 'Lock Fay out of the account that she has just created.',
+  'fan-out': 'Delay Ann’s login without slowing her own shard.',
+  stale: 'Lock Fay out of her new account.',
   duplicate: 'Emails must be unique. Give Fay two accounts.',
 };
 
