@@ -44,6 +44,23 @@ for (const start of [browser, firefox])
       assert.deepEqual(await violations(page), []);
     }
 
+    if (isChromium) it('opens on a case, which becomes the first of a round', async () => {
+      await open('what-broke.html');
+      const item = await shownCase(page);
+      assert.ok(item.mistakes.length > 0);
+      const filesTop = await page.run(`${find('[data-quiz] form')}.getBoundingClientRect().top`);
+      assert.ok(filesTop > 844, 'the codes and files are on the first screen');
+      await check();
+
+      await answer(page, true);
+      assert.equal(roundOf(await page.run('location.hash'), CASES).cases[0], item);
+      await press(page, MAIN, 'Next case');
+      await shows(page, 'Case 2 of 10');
+
+      // The later tests count every answer.
+      await page.run(`Object.keys(localStorage).forEach(key => localStorage.removeItem(key))`);
+    });
+
     it('plays a round from its code, survives a reload, and shows the result on the map', async () => {
       await open(`what-broke.html#round=${CODE}`);
       for (const [index, item] of ROUND.entries()) {

@@ -28,7 +28,7 @@ export class CaseView {
     this.options = options;
     const story = h(
       'div',
-      { className: 'story' },
+      { className: 'account' },
       h('p', { className: 'complaint' }, `“${item.complaint}”`),
       h('p', { className: 'background' }, withCode(item.background)),
     );

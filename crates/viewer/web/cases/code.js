@@ -80,20 +80,21 @@ export function roundOf(text, cases) {
 }
 
 /**
- * A round with as few cases as possible that the reader has already answered.
- * @type {(cases: Case[], attempts: Attempt[], random: () => number) => string}
+ * A round with as few cases as possible that the reader has already answered. Among equals, it
+ * prefers one whose first case is a good start.
+ * @param {Case[]} cases @param {Attempt[]} attempts @param {() => number} random
+ * @param {(item: Case) => boolean} [isGoodStart]
  */
-export function newCode(cases, attempts, random) {
+export function newCode(cases, attempts, random, isGoodStart = () => true) {
   const newest = Math.max(...cases.map(item => item.number));
   const seen = new Set(attempts.map(attempt => attempt.number));
   const candidates = Array.from({ length: CANDIDATES }, () => {
     const code = encode(Math.floor(random() * SEEDS), newest);
-    return {
-      code,
-      repeats: roundOf(code, cases).cases.filter(item => seen.has(item.number)).length,
-    };
+    const round = roundOf(code, cases).cases;
+    const repeats = round.filter(item => seen.has(item.number)).length;
+    return { code, cost: 2 * repeats + Number(!isGoodStart(round[0])) };
   });
-  return candidates.reduce((best, next) => (next.repeats < best.repeats ? next : best)).code;
+  return candidates.reduce((best, next) => (next.cost < best.cost ? next : best)).code;
 }
 
 /** Shuffles with the MINSTD generator. @type {(seed: number) => <T>(items: T[]) => T[]} */

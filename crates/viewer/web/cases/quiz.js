@@ -1,4 +1,7 @@
-/** The test's page. Its address says whether it shows the start, a round or a review. */
+/**
+ * The test's page. Its address says whether it shows the start, a round or a review. For a
+ * newcomer, the start is the first case of a round.
+ */
 import { fill, h } from '../dom.js';
 import { progressButtons } from '../progress/buttons.js';
 import { onStoreChange } from '../stage/storage.js';
@@ -6,12 +9,26 @@ import { exportCards } from './anki.js';
 import { addAttempt, currentMinute, savedAttempts } from './attempts.js';
 import { CaseView } from './case.js';
 import { newCode } from './code.js';
+import { masteryList } from './mastery.js';
 import { result } from './result.js';
 import { dueCases } from './review.js';
 import { Round } from './rounds.js';
 import { codeForm, linkButton, overview, problemWith } from './start.js';
 
+const FIRST_CASE_STEPS_MAX = 10;
+const FIRST_CASE_LANES_MAX = 4;
+const FIRST_CASE_TOPICS = ['timeouts', 'request-ids'];
+
+/** A first case is short, has a mistake to find, and needs no lesson. @param {Case} item */
+function isGoodStart({ run, mistakes, topic }) {
+  const isShort =
+    run.steps.length <= FIRST_CASE_STEPS_MAX && run.lanes.length <= FIRST_CASE_LANES_MAX;
+  return isShort && mistakes.length > 0 && FIRST_CASE_TOPICS.includes(topic);
+}
+
 export class Quiz {
+  /** The round that a newcomer's start page begins. @type {Round | undefined} */
+  #firstRound;
   /** Brings what is shown up to date with the store. @type {() => void} */
   #refresh = () => {};
 
@@ -59,6 +76,13 @@ export class Quiz {
 
   /** @param {Round} round */
   #showCase(round) {
+    const { header, view, catchUp } = this.#currentCase(round);
+    this.#refresh = catchUp;
+    this.#show(header, view);
+  }
+
+  /** @param {Round} round */
+  #currentCase(round) {
     const { position, marks, step, fix } = round.saved;
     const item = round.cases[position];
     const dots = round.cases.map((_, index) => h('i', { 'data-solved': marks[index] }));
@@ -82,6 +106,8 @@ export class Quiz {
         addAttempt(item, isSolved);
       }
       round.save({ ...picks, marks });
+      // A first case begins on the start page, and a reload must return to it.
+      history.replaceState(history.state, '', round.href);
       shown = JSON.stringify(round.saved);
       return true;
     };
@@ -100,8 +126,8 @@ export class Quiz {
       h('span', { ariaHidden: 'true' }, dots),
       h('a', { href: '#' }, 'Pause'));
 
-    this.#refresh = catchUp;
-    this.#show(header, new CaseView(item, { picks: { step, fix }, save, next }).element);
+    const view = new CaseView(item, { picks: { step, fix }, save, next }).element;
+    return { header, view, catchUp };
   }
 
   /** @param {Round} round */
@@ -123,10 +149,26 @@ export class Quiz {
     this.element.querySelector('h2')?.focus({ preventScroll: true });
   }
 
+  #isNewcomer() {
+    const isReviewDue = dueCases(this.cases, savedAttempts(), currentMinute()).length > 0;
+    return Round.all(this.cases).length === 0 && !isReviewDue;
+  }
+
+  #firstCase() {
+    const { cases } = this;
+    const attempts = savedAttempts();
+    this.#firstRound ??= Round.ofCode(newCode(cases, attempts, Math.random, isGoodStart), cases);
+
+    const { view } = this.#currentCase(this.#firstRound);
+    return h('div', { className: 'first-case' },
+      view, attempts.length > 0 && masteryList(cases, attempts));
+  }
+
   /** @param {string} [invalidCode] */
   #showStart(invalidCode) {
     const summary = h('div');
-    this.#refresh = () => fill(summary, overview(this.cases));
+    this.#refresh = () =>
+      fill(summary, this.#isNewcomer() && !invalidCode ? this.#firstCase() : overview(this.cases));
     this.#refresh();
 
     const anki = h('button', { type: 'button' }, 'Export for Anki');
