@@ -186,7 +186,7 @@ test('the snapshot offers no move, because its node would go on to invent money'
 });
 
 test('pods do not go down with the API server', async () => {
-  const player = await open('rolling-update');
+  const player = await open('deleted-pod');
   player.reach(0);
   await play(player, 'crash n1', 1000);
 

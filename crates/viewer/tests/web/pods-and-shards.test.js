@@ -51,7 +51,7 @@ function pods(player) {
 }
 
 test('a click deletes that pod, and the controller learns of it later', async () => {
-  const player = await open('missing-pod', 1);
+  const player = await open('rolling-update', 1);
 
   await click(player, 'Delete pod 2', 10);
   assert.deepEqual(pods(player), { believed: [1, 2, 3], running: [1, 3] });
@@ -65,11 +65,11 @@ test('a pod stays missing until the controller restarts', async () => {
   const player = await open('missing-pod', 1);
 
   await click(player, 'Crash controller', 10);
-  await click(player, 'Delete pod 3', 900);
-  assert.deepEqual(pods(player), { believed: [], running: [1, 2] });
+  await click(player, 'Delete pod 1', 900);
+  assert.deepEqual(pods(player), { believed: [], running: [2, 3] });
 
   await click(player, 'Restart controller', 990);
-  assert.deepEqual(pods(player).running, [1, 2, 4]);
+  assert.deepEqual(pods(player).running, [2, 3, 4]);
 });
 
 test('pods keep running while the API server is down', async () => {

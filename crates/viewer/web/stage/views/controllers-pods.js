@@ -9,7 +9,7 @@ import { machine } from './things.js';
 /** @import { BoxLook } from './things.js' */
 /**
  * @typedef {{ sheet: Sheet, seats: Map<string, Seat>, hasVersions: boolean, x: number, y: number,
- * pitch: number }} Row
+ * pitch: number, deletable: number }} Row
  */
 
 export const POD_HEIGHT = 46;
@@ -59,6 +59,7 @@ export function runningPods(row, now, truth, view, harmAt) {
     if (isExtra) note(row, pod, '✗ extra', 'bad');
     else if (!pod.isReady) note(row, pod, 'starting');
     else if (view && !contains(view, pod)) note(row, pod, 'unseen');
+    if (position >= row.deletable) continue;
 
     const box = boxAt(row, column);
     const moves = [`ask ${named([API_SERVER])}: evict ${position}`];

@@ -2,7 +2,8 @@
  * A reconciliation loop as three boxes: the pods that are wanted, those that each controller
  * believes in, and those that are running.
  *
- * `versions`, `revisions` and `tokens` add these details. `button deploy 2` offers a request.
+ * `versions`, `revisions` and `tokens` add these details. `button deploy 2` offers a request. With
+ * `delete oldest`, the reader can delete only that pod.
  */
 import { fitted, textWidth } from '../../text.js';
 import { STATES } from '../../vocabulary.js';
@@ -111,6 +112,7 @@ const rowIn = ({ sheet, seats, pitch, padding, args }, box, nth = 0) => ({
   seats,
   pitch,
   hasVersions: args.includes('versions'),
+  deletable: args.includes('delete oldest') ? 1 : Infinity,
   x: box.x + padding,
   y: box.y + HEADER + nth * pods.ROW_HEIGHT,
 });
@@ -217,7 +219,7 @@ function controller(scene, node, nth) {
 
   const [verb, step] = ACTIONS[word] ?? ['Crash', 'crash'];
   const moves = [`${step} ${named([node])}`];
-  now.places.push({ ...box, act: { key: `controller ${node}`, label: `${verb} ${name}`, moves } });
+  now.places.push({ ...box, act: { key: `node ${node}`, label: `${verb} ${name}`, moves } });
 }
 
 /**
