@@ -54,7 +54,11 @@ export class Reader {
   /** Clicks through the picture and its controls until the board has this design. */
   async build(level, design) {
     const goal = await this.model.describe(level, design);
-    if (await this.page.run(`${GAME}.matches('.first-look')`)) await this.click('.board .tier');
+    if (await this.page.run(`${GAME}.matches('.first-look')`)) {
+      // The opening's result redraws the controls, which would swallow a click.
+      await this.page.until(part('.lost'));
+      await this.click('.board .tier');
+    }
 
     for (let code; (code = await this.code()) !== goal.code;) {
       const board = await this.model.open(code);

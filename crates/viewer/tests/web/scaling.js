@@ -285,13 +285,15 @@ describe('on any device', () => {
     await checkAccessibility();
     await reader.press('Save as a page');
     const link = await page.run(`${part('dialog input')}.value`);
-    for (const url of [link, pathToFileURL(await downloaded(`my-${first.id}-design.html`)).href]) {
+    const file = await downloaded(`my-${first.id}-design.html`);
+    for (const url of [link, pathToFileURL(file).href]) {
       await page.run('localStorage.clear()');
       await page.open(url, GAME);
       assert.match(await reader.verdict(), /^Won/);
       assert.equal(await reader.code(), winning);
       assert.ok(await page.run(`!${part('.levels .earned')}`));
     }
+    rmSync(file);
   });
 
   it("follows a link to a level, and keeps a changed shared design after a reload", async () => {

@@ -181,6 +181,16 @@ onEachDevice('coin', widget => {
     assert.deepEqual(await texts('[role=switch]'), ['Signatures★']);
   });
 
+  test('a theft that the lesson demonstrates reveals its defence, but earns no star', async () => {
+    assert.ok(await widget.page.run(`${part()}.perform('Theft 2')`));
+    await press(...THEFTS.spent.clicks);
+    await widget.shows('Turn on “Spent-coin checks”');
+    assert.deepEqual(await texts('[role=switch]'), ['Signatures', 'Spent-coin checks']);
+
+    await press('Start over', ...THEFTS.spent.clicks);
+    await widget.shows('Spent-coin checks★');
+  });
+
   test('turning on hash links changes every hash on show', async () => {
     await widget.reach('mining-in-secret');
     const before = await texts('.public .payments + code');

@@ -40,6 +40,7 @@ class Figure {
   goal = new Goal('choosing',
     'Find a setting that never gives a wrong response. What does it cost Bob?');
   status = new Status();
+  #title = h('span');
   #summary = h('summary');
   #fold = h('details', null, this.#summary, this.settings);
   element = card('choosing', 'The last ticket',
@@ -60,6 +61,7 @@ class Figure {
   #runs = [];
 
   constructor() {
+    this.element.querySelector('.title')?.append(this.#title);
     this.#listSettings();
     this.#growth.follow(this.element, () => this.#drawButtons());
   }
@@ -86,7 +88,8 @@ class Figure {
     this.#fold.hidden = !growth.has(READS);
     this.goal.element.hidden = !growth.has(REGIONS);
     this.databases.hidden = !growth.has(OTHER_DATABASES);
-    fill(this.#summary, `${this.#database}’s setting: `, h('b', null, this.settings.value));
+    fill(this.#title, `, in ${this.#database}`);
+    fill(this.#summary, 'Setting: ', h('b', null, this.settings.value));
 
     redraw(this.databases, Object.keys(DATABASES).map(name => button(name, () => {
       if (name !== this.#database) {

@@ -22,8 +22,8 @@ export function drawChains(game, play, { canEdit, canWait }) {
     heading('Public ledger', chain),
     h('div', { className: 'lane public' },
       chain.map((_, index) => drawBlock(game, chain, index, edit)),
-      canWait && h('div', { className: 'block next' },
-        h('b', null, 'Pending'), mempool.map(it => drawPayment(it, edit)), wait)),
+      h('div', { className: 'block next' },
+        h('b', null, 'Pending'), mempool.map(it => drawPayment(it, edit)), canWait && wait)),
     canEdit && (game.secret.length ? drawSecret(game, play) : drawAbandoned(game)));
 }
 

@@ -72,6 +72,8 @@ class Figure {
     this.switches, this.status.element, this.wallets, this.nodes, this.chains, this.ending,
     this.controls);
   queue = Promise.resolve();
+  /** A theft that the lesson's text carries out earns no stars. */
+  isDemonstration = false;
   /** What the nodes are shown receiving. @type {Broadcast | undefined} */
   broadcast;
 
@@ -95,7 +97,8 @@ class Figure {
 
     const rules = Object.fromEntries(DEFENCES.map(({ id }, index) => [id, index + 1 < number]));
     this.growth.reach(CHALLENGES[number - 1].section);
-    this.restart({ ...DEFAULT_LUCK, rules });
+    saveRules(rules);
+    this.restart({ ...DEFAULT_LUCK, rules }, { isDemonstration: true });
     return true;
   }
 
@@ -136,8 +139,9 @@ class Figure {
   });
 
   /** @param {Partial<Settings>} changes */
-  restart(changes = {}) {
+  restart(changes = {}, { isDemonstration = false } = {}) {
     this.enqueue(async () => {
+      this.isDemonstration = isDemonstration;
       this.game = await Game.play({ ...this.game.settings, ...changes });
       await this.show();
     });
@@ -208,7 +212,7 @@ class Figure {
       return;
     }
     const remedy = await findRemedy(this.game);
-    if (remedy) earnStars(remedy.id, this.missing.length === 1 ? 2 : 1);
+    if (remedy && !this.isDemonstration) earnStars(remedy.id, this.missing.length === 1 ? 2 : 1);
     this.growth.reach(remedy ? sectionAfter(remedy.id) : RACE.section);
 
     const text = remedy

@@ -74,7 +74,7 @@ class Game {
     });
     const choices = this.choicesFor(name);
     return h('div', { className: 'picker' },
-      h('b', { className: name === 'Alice' ? '' : 'server' }, `Tell ${name}`),
+      h('b', null, `Tell ${name}`),
       choices.map(option),
       choices.length === 0 && h('span', { className: 'fixed' }, `“${this.told[name]}”`));
   }
