@@ -8,9 +8,10 @@
  */
 import { lowerBound } from '../../links.js';
 import { valueAt } from '../../load-chart.js';
+import { textWidth } from '../../text.js';
 import { STATES, identity } from '../../vocabulary.js';
 import { count } from '../../words.js';
-import { NARROW, arrow, centred, cross, person } from './marks.js';
+import { arrow, centred, cross, person } from './marks.js';
 import { eventsBetween } from './requests.js';
 import { entry, machine, queue } from './things.js';
 
@@ -18,6 +19,8 @@ import { entry, machine, queue } from './things.js';
 /** @typedef {Layout & { sheet: Sheet, now: Now, load: Load, row: number }} Scene */
 
 const WIDTH_MAX = 680;
+/** Below this width, large servers would leave the requests no room to travel. */
+const WIDE = 600;
 const HOT_KEY = 0;
 const HOT = identity(0).stroke;
 const HOT_KEY_SIZE_MIN = 8;
@@ -69,7 +72,7 @@ function drawing(setting) {
 
 /** @param {Setting} setting */
 function layout({ film, width, args }) {
-  const isWide = width >= NARROW;
+  const isWide = width >= WIDE;
   const [pitch, trayHeight, serverWidth, rateWidth] = isWide ? [40, 26, 190, 64] : [34, 14, 94, 46];
   const trayWidth = Math.ceil(trayHeight * (QUEUE_SLOTS * 0.8 + 0.2));
   const serverX = width - rateWidth - serverWidth;
@@ -228,5 +231,6 @@ function drops(scene) {
   const dropped = sum(servers.map((_, it) => sum(meter(scene, 'dropped', it).slice(0, row + 1))));
   if (dropped === 0) return;
   const style = { size: isWide ? 17 : 14, bold: true, fill: 'bad' };
-  sheet.text('text', trayX, 12, `${count(dropped)} dropped`, { ...style, anchor: 'end' });
+  const text = `${count(dropped)} dropped`;
+  sheet.text('text', Math.max(0, trayX - textWidth(text, style.size, true)), 12, text, style);
 }
