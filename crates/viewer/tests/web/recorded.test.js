@@ -13,11 +13,12 @@ import { internalNames } from './wording.js';
 const GUIDE = new URL('../../../../guide/', import.meta.url);
 const read = file => readFileSync(new URL(file, GUIDE), 'utf8');
 const list = (folder, end) => readdirSync(new URL(folder, GUIDE)).filter(it => it.endsWith(end));
+const RECORDED_IMAGE = /^!\[.*\]\((figures\/recorded-[\w-]+\.svg)\)$/gm;
 const LESSONS = list('src', '.md')
   .map(file => ({
     name: file.replace('.md', ''),
-    recordings: (read(`src/${file}`).match(/figures\/recorded-[\w-]+\.svg/g) ?? [])
-      .map(it => carried(read(`src/${it}`))),
+    recordings: [...read(`src/${file}`).matchAll(RECORDED_IMAGE)]
+      .map(([, path]) => carried(read(`src/${path}`))),
   }))
   .filter(it => it.recordings.length);
 const RECORDINGS = LESSONS.flatMap(it => it.recordings);
@@ -79,7 +80,7 @@ test('the Rust and JavaScript listings send the same SQL as the recordings', () 
 });
 
 describe('in a browser', () => {
-  let site, page;
+  let site, page, titles;
   before(async () => {
     [site, page] = [await served([]), await browser()];
     // Only the test moves the figures.
@@ -90,12 +91,15 @@ describe('in a browser', () => {
     await site?.end();
   });
 
-  const figure = nth => `document.querySelectorAll('.recorded')[${nth}]`;
+  // A figure follows its instructions down the page, so its position can't identify it.
+  const figure = nth => `[...document.querySelectorAll('.recorded')]
+    .find(it => it.ariaLabel === ${JSON.stringify(titles[nth])})`;
   const text = (nth, css) => page.run(`${figure(nth)}.querySelector('${css}').textContent`);
   const caption = nth => text(nth, '.narration > :not(.later)');
   const turnLabel = nth => text(nth, '.turn-label > :not(.other)');
 
   async function open(name) {
+    titles = LESSONS.find(it => it.name === name).recordings.map(it => it.title);
     await page.open(`${site.address}/guide/${name}`);
     await loadFigures(page);
     await page.run(`document.querySelectorAll('details').forEach(it => it.open = true)`);

@@ -42,7 +42,7 @@ export function mount() {
 
   const policies = picker('Policy', POLICIES, setup.policy, policy => update({ policy }));
   const cut = toggle('Cut off the east', false, isEastCutOff => update({ isEastCutOff }));
-  for (const control of [policies, cut]) control.dataset.from = 'three-policies';
+  for (const control of [policies, cut]) control.dataset.from = 'two-safer-policies';
 
   update({}, 0);
   return card('regions', 'One seat, two regions',
