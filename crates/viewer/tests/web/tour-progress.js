@@ -348,6 +348,8 @@ for (const [name, start] of Object.entries(BROWSERS)) describe(name, () => {
     const openGame = page => openAt(page, 'proof-of-work.html', 'widgets/coin', COIN);
     const file = await session(newProfile(), async page => {
       await openGame(page);
+      const lastSection = `new CustomEvent('section', { detail: 'mining-in-secret' })`;
+      await page.run(`${COIN}.dispatchEvent(${lastSection})`);
       await pressAll(page, COIN, ['Signatures', 'Work', 'Spend coin C', 'Edit payment C']);
       await openGame(page);
       await showsIn(page, COIN, 'block 4 pays coin C to you');

@@ -4,7 +4,7 @@ export class Growth {
   #stages;
   #count = 0;
 
-  /** @param {string[]} stages Each is the anchor of the section that needs it, or any other name. */
+  /** @param {string[]} stages Each is the anchor of the section that needs it, or another name. */
   constructor(stages) {
     this.#stages = stages;
   }

@@ -172,7 +172,7 @@ onEachDevice('coin', widget => {
     assert.ok(height <= 640, `it is ${height} pixels high`);
   }
 
-  test('it starts with one coin, and a later visit keeps the defences that were earned', async () => {
+  test('it starts with one coin, and a later visit keeps the earned defences', async () => {
     assert.deepEqual(await widget.controls(), ['Take coin A from Alice']);
     await widget.checkAccessibility();
     await press('Take coin A', 'Wait');

@@ -30,7 +30,7 @@ const FORGERY = [pressIn('Alice', 'Publish'), 'Bob fetches', 'Tamper', 'Carol fe
  */
 const SOLUTIONS = {
   cells: [[['Poison request', '6 cells'], '8 of 48 tenants are down']],
-  choosing: [[[reach('losing-a-region'), choose(1), choose(2)], 'No wrong response in any situation']],
+  choosing: [[[reach('losing-a-region'), choose(1), choose(2)], 'No wrong response']],
   coin: [[[reach('mining-in-secret'), ...COIN_DEFENCES, ...COIN_RACE], 'Stolen!']],
   content: [[[reach('the-name-checks-the-file'), ...FORGERY], 'a forgery']],
   editors: [[[type('.by-A textarea', 'Tea'), type('.by-B textarea', 'Jam'), 'Sync'], 'is lost']],
@@ -57,9 +57,10 @@ const SOLUTIONS = {
     [['A: Both', 'B: Side 2', 'Next', 'Next'], 'The double votes are signed'],
     [['Start over', 'B: Side 2', 'C: Side 2', ...times(4, 'Wait')], 'Nobody broke a rule'],
   ],
-  windows: [
-    [[reach('publish-then-correct'), 'Event time', slide('[name=lateness]', 0.45)], 'Fast, and right'],
-  ],
+  windows: [[
+    [reach('publish-then-correct'), 'Event time', slide('[name=lateness]', 0.45)],
+    'Fast, and right in the end',
+  ]],
 };
 
 async function take(step) {

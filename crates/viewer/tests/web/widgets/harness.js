@@ -85,13 +85,15 @@ export class Widget {
 
   /** Tells the widget that the reader has reached this heading, as a lesson does. */
   async reach(anchor) {
-    await this.page.run(`${part()}.dispatchEvent(new CustomEvent('section', { detail: '${anchor}' }))`);
+    const event = `new CustomEvent('section', { detail: '${anchor}' })`;
+    await this.page.run(`${part()}.dispatchEvent(${event})`);
     await this.page.until(`${part()}.ariaBusy !== 'true'`);
   }
 
   /** The names of the controls that the reader sees. */
   controls() {
-    return this.page.run(`[...${part()}.querySelectorAll('button, input, select, textarea, summary')]
+    const selector = 'button, input, select, textarea, summary';
+    return this.page.run(`[...${part()}.querySelectorAll('${selector}')]
       .filter(it => it.checkVisibility())
       .map(it => it.ariaLabel || it.title || (it.labels?.[0] ?? it).textContent)`);
   }

@@ -47,7 +47,8 @@ onEachDevice('liar', widget => {
 
     await press('Tell S3: Bob', 'Send');
     const afterSplit = await widget.controls();
-    assert.ok(afterSplit.includes('Add a fourth server') && !afterSplit.includes('Tell Alice: Bob'));
+    assert.ok(afterSplit.includes('Add a fourth server'));
+    assert.ok(!afterSplit.includes('Tell Alice: Bob'));
 
     await press('Add a fourth');
     assert.ok((await widget.controls()).includes('Alice trusts the first reply'));

@@ -10,7 +10,7 @@ import { checkLink, checkWork } from './validator.js';
  * @typedef {(move: Move) => void} Play
  */
 
-/** @type {(game: Game, play: Play, moves: { canEdit: boolean, canWait: boolean }) => HTMLElement} */
+/** @param {Game} game @param {Play} play @param {{ canEdit: boolean, canWait: boolean }} moves */
 export function drawChains(game, play, { canEdit, canWait }) {
   const { chain, mempool } = game;
   const edit = canEdit ? play : undefined;

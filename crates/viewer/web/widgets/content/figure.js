@@ -151,13 +151,14 @@ function drawPeople(network, play, canLeave) {
       control);
   };
   const retention = rules.pin ? 'pinned' : 'cached';
+  const bobState = canLeave ? retention : 'mirror';
   const leave = canLeave && action('Go offline', 'leave');
   return [
     copies.has('Alice') ? person('Alice', 'online', file.text, leave)
       : published ? person('Alice', 'offline', undefined, action('Go online', 'publish'))
         : person('Alice', 'author', file.text, action('Publish', 'publish')),
     copies.has('Bob')
-      ? person('Bob', canLeave ? retention : 'mirror', copies.get('Bob'), action('Tamper', 'tamper'))
+      ? person('Bob', bobState, copies.get('Bob'), action('Tamper', 'tamper'))
       : person('Bob', 'mirror', undefined, action('Fetch', 'bob-fetches', 'Bob fetches')),
     person('Carol', 'reader', received, action('Fetch', 'carol-fetches', 'Carol fetches')),
   ];
