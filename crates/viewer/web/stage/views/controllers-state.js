@@ -67,13 +67,13 @@ export function freeColumns(pods, seats, count) {
   return columns.filter(column => !taken.has(column)).slice(0, count);
 }
 
-/** The controllers that lead at some time. A mere standby isn't drawn. @param {Film} film */
+/** The first controller, and any that takes over. A mere standby isn't drawn. @param {Film} film */
 export function leaders({ states }) {
+  const first = API_SERVER + 1;
   const tokens = states.shape.get('token') ?? [];
-  const nodes = tokens.flatMap((part, node) => (part.events.length > 0 ? node : []));
-  const controllers = nodes.filter(node => node !== API_SERVER);
+  const others = tokens.flatMap((part, node) => (node > first && part.events.length ? node : []));
 
-  return controllers.length > 0 ? controllers : [API_SERVER + 1];
+  return [first, ...others];
 }
 
 /** @type {(film: Film, time: number) => Flight[]} */

@@ -2,8 +2,7 @@
  * A reconciliation loop as three boxes: the pods that are wanted, those that each controller
  * believes in, and those that are running.
  *
- * `versions`, `revisions` and `tokens` add these details. `button deploy 2` offers a request. With
- * `delete oldest`, the reader can delete only that pod.
+ * `versions`, `revisions` and `tokens` add these details. `button deploy 2` offers a request.
  */
 import { fitted, textWidth } from '../../text.js';
 import { STATES } from '../../vocabulary.js';
@@ -28,6 +27,8 @@ const PITCH_MAX = 76;
 const COLUMNS_MIN = 4;
 /** The room for the number of pods, on the right of a wide row. */
 const TOTAL = 84;
+/** The arguments that limit how many of the oldest pods the reader can delete. */
+const DELETABLE = new Map([['delete none', 0], ['delete oldest', 1]]);
 /** What a click does to a controller that has stopped. @type {Record<string, string[]>} */
 const ACTIONS = { down: ['Restart', 'start'], paused: ['Resume', 'resume'] };
 
@@ -58,9 +59,12 @@ function drawing(setting) {
 }
 
 /** @param {Setting} setting */
-function layout({ film, width }) {
+function layout({ film, width, memory }) {
   const isWide = width >= NARROW;
-  const [nodes, seats] = [state.leaders(film), state.seating(film)];
+  const seats = state.seating(film);
+  // A controller of the story stays in the picture, even if the reader's moves keep it waiting.
+  const leaders = state.leaders(film);
+  const nodes = [...new Set([...memory.first('controllers', leaders), ...leaders])];
   const left = isWide ? 158 : 91;
 
   /** @type {(y: number, rows: number) => Place} */
@@ -112,7 +116,7 @@ const rowIn = ({ sheet, seats, pitch, padding, args }, box, nth = 0) => ({
   seats,
   pitch,
   hasVersions: args.includes('versions'),
-  deletable: args.includes('delete oldest') ? 1 : Infinity,
+  deletable: args.map(arg => DELETABLE.get(arg)).find(it => it !== undefined) ?? Infinity,
   x: box.x + padding,
   y: box.y + HEADER + nth * pods.ROW_HEIGHT,
 });
