@@ -15,7 +15,6 @@ use crate::tree::Tree;
 
 const CASE_FALLBACK: &str = "Open this lesson in `tour/`";
 const QUIZ: &str = "<div data-quiz>";
-const SHORTCUTS: &str = "<div class=\"shortcuts\">";
 
 /// The content of a chapter's `<main>` element.
 pub(super) fn render(tree: &Tree, contents: &Contents, chapter: &Chapter) -> Result<String> {
@@ -100,7 +99,7 @@ fn with_letter_index(text: &str) -> String {
 fn with_hero(text: &str, chapter: &Chapter, path_note: &str) -> Result<String> {
     let (top, rest) = text.split_once(OPENING).context("there is no opening figure")?;
     let (opening, rest) = rest.split_once("</div>").context("the opening is not closed")?;
-    let split = top.find(IDEAS).or_else(|| top.find(SHORTCUTS)).unwrap_or(top.len());
+    let split = top.find(IDEAS).unwrap_or(top.len());
     let (intro, ahead) = top.split_at(split);
     let mut part = String::new();
     if let Some(name) = &chapter.part {
