@@ -216,7 +216,8 @@ fn targets(text: &str) -> Vec<(usize, String)> {
             listing = !listing;
         } else if !listing {
             for rest in line.split("](").skip(1) {
-                if let Some((target, _)) = rest.split_once(')') {
+                if let Some((link, _)) = rest.split_once(')') {
+                    let target = link.split_once(" \"").map_or(link, |(target, _title)| target);
                     found.push((i + 1, target.to_owned()));
                 }
             }
