@@ -100,7 +100,29 @@ test('the two copies of a shard differ, and the newer one is deleted', async () 
   assert.ok(texts(player).includes('two owners'));
 
   player.reach(3);
-  assert.ok(['✗ deleted', '✗ Elm St'].every(text => texts(player).includes(text)));
+  assert.ok(texts(player).includes('deleted'));
+});
+
+/** The numbered list below the picture. */
+const steps = player => texts(player).flatMap((text, nth, all) =>
+  /^(Paris|Oslo) \w/.test(text) ? `${all[nth - 1]} ${text}` : []);
+
+test('the steps are numbered in the order of the run', async () => {
+  const lost = [
+    '1 Paris sends a copy with Elm St',
+    '2 Paris saves Oak Ave ✓',
+    '3 Paris deletes its copy with Oak Ave',
+    '4 Oslo returns Elm St ✗',
+  ];
+  assert.deepEqual(steps(await open('two-owners', 1)), lost.slice(0, 1));
+  assert.deepEqual(steps(await open('two-owners', 4)), lost);
+
+  const fixed = await open('two-owners', 4, 'bug=');
+  assert.deepEqual(steps(fixed).slice(0, 2), [lost[0], '2 Paris deletes its copy']);
+  assert.ok(texts(fixed).includes('save Oak Ave: waiting…'));
+
+  await click(fixed, 'load address', 300);
+  assert.ok(steps(fixed).some(step => step.endsWith('Oslo saves Oak Ave ✓')));
 });
 
 test('without the bug, a shard never has two owners, and ends with the new address', async () => {
@@ -122,7 +144,11 @@ test('a shard that the reader moves back takes a later write along', async () =>
   await click(player, 'Move shard 2 to Paris', 200);
 
   assert.deepEqual(copies(player), ['5', '2 tickets']);
-  assert.ok(!texts(player).includes('✗ deleted'));
+  assert.deepEqual(steps(player).slice(-3), [
+    '6 Oslo saves 5 ✓',
+    '7 Oslo sends a copy with 5',
+    '8 Oslo deletes its copy',
+  ]);
 });
 
 test('the slider names the share that the hot key has', async () => {

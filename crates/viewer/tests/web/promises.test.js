@@ -36,6 +36,7 @@ test('an order that is only in the buffer is lost, and its number is used again'
 
   await press(player, ...OUTAGE);
   for (const word of ['lost', 'forgotten', 'duplicate!']) assert.ok(texts(player).includes(word));
+  assert.ok(texts(player).includes('after 1 power cut'));
   assert.equal(player.finding.id, 'ID-DUPLICATE');
 });
 

@@ -3,6 +3,7 @@ import { fitted, textWidth } from '../../text.js';
 import { STATES, identity } from '../../vocabulary.js';
 import { named } from '../moves.js';
 import { API_SERVER, freeColumns } from './controllers-state.js';
+import { through } from './marks.js';
 import { machine } from './things.js';
 
 /** @import { Pod, Seat, Snapshot } from './controllers-state.js' */
@@ -109,11 +110,11 @@ function wordBelow({ sheet, x, y, pitch }, column, text, fill) {
   sheet.text('text', middle, y + POD_HEIGHT + 10, shown, { fill, anchor: 'middle' });
 }
 
-/** @type {(sheet: Sheet, x: number, y: number) => void} */
+/** A waste bin. @type {(sheet: Sheet, x: number, y: number) => void} */
 function deleteBadge(sheet, x, y) {
-  const arm = 2.75;
+  const lid = [x - 5, y - 3, x + 5, y - 3, x - 2, y - 5, x + 2, y - 5];
+  const bin = through([[x - 3.5, y - 3], [x - 3, y + 5], [x + 3, y + 5], [x + 3.5, y - 3]]);
 
-  sheet.rect('text', x - 7, y - 7, 14, 14, { fill: 'page', stroke: 'edge', r: 4 });
-  const strokes = [x - arm, y - arm, x + arm, y + arm, x - arm, y + arm, x + arm, y - arm];
-  sheet.lines('text', strokes, { stroke: 'ink', width: 1.4 });
+  sheet.rect('text', x - 8, y - 9, 16, 18, { fill: 'page', stroke: 'edge', r: 4 });
+  sheet.lines('text', [...lid, ...bin, x, y - 1, x, y + 3], { stroke: 'ink', width: 1.2 });
 }

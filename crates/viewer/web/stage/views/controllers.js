@@ -121,13 +121,19 @@ const rowIn = ({ sheet, seats, pitch, padding, args }, box, nth = 0) => ({
   y: box.y + HEADER + nth * pods.ROW_HEIGHT,
 });
 
-/** @type {(scene: Scene, row: pods.Row, count: number) => void} */
-function total({ sheet, isWide, width }, row, count) {
+/** @type {(scene: Scene, row: pods.Row, count: number, starting?: number) => void} */
+function total({ sheet, isWide, width }, row, count, starting = 0) {
   if (!isWide) return;
 
   const y = row.y + pods.POD_HEIGHT / 2;
   sheet.text('text', width - 16, y, plural(count, 'pod'), { size: 17, bold: true, anchor: 'end' });
+  if (starting === 0) return;
+
+  sheet.text('text', width - 16, y + 19, `${starting} starting`, { fill: 'muted', anchor: 'end' });
 }
+
+/** @type {(view: Snapshot) => number} */
+const startingIn = view => view.pods.filter(pod => !pod.isReady).length;
 
 /** @type {(scene: Scene, truth: Snapshot) => void} */
 function wanted(scene, truth) {
@@ -179,7 +185,7 @@ function believed(scene, truth) {
     writes(scene, node, nth);
     if (view) {
       pods.believedPods(row, view, truth);
-      total(scene, row, view.pods.length);
+      total(scene, row, view.pods.length, startingIn(view));
     } else {
       const text = now.isDown(node) ? 'nothing: its memory is gone' : 'nothing yet';
       sheet.text('text', row.x + 6, row.y + pods.POD_HEIGHT / 2, text, { size: 13, fill: 'muted' });
@@ -291,5 +297,5 @@ function running(scene, truth, view) {
 
   frame(scene, scene.running, 'Running', 'what really exists');
   pods.runningPods(row, scene.now, truth, view, scene.film.finding?.at);
-  total(scene, row, truth.pods.length);
+  total(scene, row, truth.pods.length, startingIn(truth));
 }

@@ -99,7 +99,9 @@ const offered = ({ load: { chart }, now }) =>
   (valueAt(chart, chart.panels[0].series[0].values, now.time / 1e6) ?? 0) / 1000;
 
 /** @param {Scene} scene */
-function headings({ sheet, shares, isWide, width, trayX, trayWidth, keysX, capacity }) {
+function headings(scene) {
+  const { sheet, shares, isWide, width, trayX, trayWidth, keysX, capacity } = scene;
+  const { serverX, serverWidth } = scene;
   const size = isWide ? 14 : 12;
   const x = keysX + (isWide ? 7 : 4);
   const share = `${Math.round(shares[HOT_KEY] * 100)}% of requests`;
@@ -111,6 +113,7 @@ function headings({ sheet, shares, isWide, width, trayX, trayWidth, keysX, capac
 
   const style = { size, fill: 'muted', anchor: /** @type {const} */ ('end') };
   sheet.text('text', trayX + trayWidth, TOP - 7, 'queue', style);
+  sheet.text('text', serverX + serverWidth - 6, TOP - 7, isWide ? 'stored keys' : 'keys', style);
   sheet.text('text', width - 2, TOP - 23, 'limit', style);
   sheet.text('text', width - 2, TOP - 7, `${capacity}/s`, style);
 }
@@ -224,7 +227,7 @@ function drops(scene) {
     for (const { id, at } of recentDrops(scene, shard)) {
       const part = (ms - at) / FALL_MS;
       const x = trayX - 4 - part * reach * ((id * GOLDEN) % 1);
-      cross(sheet, x, middleOf(scene, shard) - 16 - part * 50, isWide ? 4 : 3);
+      cross(sheet, x, middleOf(scene, shard) - 16 - part * 36, isWide ? 4 : 3);
     }
   }
 
@@ -232,5 +235,7 @@ function drops(scene) {
   if (dropped === 0) return;
   const style = { size: isWide ? 17 : 14, bold: true, fill: 'bad' };
   const text = `${count(dropped)} dropped`;
-  sheet.text('text', Math.max(0, trayX - textWidth(text, style.size, true)), 12, text, style);
+  const x = Math.max(0, trayX - textWidth(text, style.size, true));
+  sheet.text('text', x, 12, text, style);
+  sheet.text('text', x, 29, 'in total', { size: isWide ? 14 : 12, fill: 'bad' });
 }

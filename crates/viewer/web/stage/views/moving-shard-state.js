@@ -6,6 +6,8 @@ import { body } from '../film.js';
  * @typedef {{ state: 'serving' | 'kept' | 'lost' | 'absent', value?: string }} Copy
  * @typedef {{ id: string, shard: number, written?: string, request: Flight,
  * response?: Flight }} Exchange
+ * @typedef {{ event: number, node: number } & ({ kind: 'send', move: Flight }
+ * | { kind: 'serve', exchange: Exchange } | { kind: 'delete', copy: Copy })} Step
  */
 
 /** @type {(film: Film, flight: Flight, pattern: RegExp) => string | undefined} */
@@ -81,12 +83,52 @@ export function copyOf(film, node, shard) {
 
 /** @type {(film: Film, node: number, shard: number) => { event: number, value?: string }[]} */
 function writesAt(film, node, shard) {
-  const responses = film.flights.filter(it => it.label === 'ClientResponse');
   const writes = exchanges(film).filter(it => it.shard === shard && it.written);
 
-  // A later response to the same request only repeats the first.
-  return writes.flatMap(({ id, written }) => {
-    const first = responses.find(response => requestId(film, response) === id);
-    return first?.from === node ? { event: first.first, value: written } : [];
+  return writes.flatMap(write => {
+    const response = decisiveResponse(film, write);
+    return response?.from === node ? { event: response.first, value: write.written } : [];
   });
+}
+
+/**
+ * A write takes effect with its first response, even if that is lost. Later ones only repeat it.
+ * @type {(film: Film, exchange: Exchange) => Flight | undefined}
+ */
+function decisiveResponse(film, { id, written, response }) {
+  if (!written) return response;
+  return film.flights.find(it => it.label === 'ClientResponse' && requestId(film, it) === id);
+}
+
+/**
+ * What the servers do after the figure's setup, in order: send the shard, serve a request, or
+ * delete their copy.
+ * @type {(film: Film, nodes: number[], shard: number) => Step[]}
+ */
+export function stepsOf(film, nodes, shard) {
+  /** @type {Step[]} */
+  const steps = film.flights
+    .filter(it => it.label === 'Move' && cargo(film, it).shard === shard)
+    .map(move => ({ kind: 'send', event: move.first, node: move.from, move }));
+
+  for (const exchange of exchanges(film)) {
+    const response = decisiveResponse(film, exchange);
+    if (!response) continue;
+    steps.push({ kind: 'serve', event: response.first, node: response.from, exchange });
+  }
+
+  for (const node of nodes) {
+    const copyAt = copyOf(film, node, shard);
+
+    for (const event of film.states.shape.get('hands over')?.[node].events ?? []) {
+      const copy = copyAt(event);
+      const wasKept = copyAt(event - 1).state === 'kept';
+      const isGone = copy.state === 'lost' || copy.state === 'absent';
+      if (wasKept && isGone) steps.push({ kind: 'delete', event, node, copy });
+    }
+  }
+
+  return steps
+    .filter(({ event }) => film.run.trace.events.at[event] >= film.begin)
+    .sort((a, b) => a.event - b.event);
 }

@@ -5,15 +5,17 @@
  * `shard 2` draws a shard, and the first one can move. `keeps-serving BUG` names a bug with which
  * the old owner goes on serving the copy that it keeps.
  */
-import { textWidth } from '../../text.js';
+import { fitted, textWidth } from '../../text.js';
 import { STATES, identity } from '../../vocabulary.js';
 import { flying, isGone, nameOf, progress } from '../film.js';
 import { named, requests } from '../moves.js';
 import { NARROW, arrow, centred, cross, lookOf, person, pill } from './marks.js';
-import { cargo, copyOf, exchanges, valueIn } from './moving-shard-state.js';
+import { cargo, copyOf, exchanges, stepsOf } from './moving-shard-state.js';
+import * as order from './moving-shard-steps.js';
 import { pictureButton } from './picture-button.js';
 
-/** @import { Copy, Exchange } from './moving-shard-state.js' */
+/** @import { Copy } from './moving-shard-state.js' */
+/** @import { Line } from './moving-shard-steps.js' */
 /** @import { BoxLook } from './things.js' */
 /** @typedef {Setting & ReturnType<typeof layout> & { sheet: Sheet, now: Now }} Scene */
 
@@ -26,8 +28,9 @@ const SHARD_HEIGHT = 72;
 const SLOT = SHARD_HEIGHT + 30;
 /** From the servers down to the customer. */
 const DROP = 84;
-const LINE = 21;
-const LINES = 2;
+/** From the customer down to the list of steps. */
+const LIST_GAP = 44;
+const LIST_WIDTH = 290;
 const DELETED = { ...STATES.harm, dash: [4, 3] };
 const EMPTY = { stroke: 'rule', width: 1.5, dash: [4, 3] };
 
@@ -39,7 +42,7 @@ function drawing(setting) {
   const plan = layout(setting);
 
   return {
-    height: plan.customerY + 46 + LINES * LINE,
+    height: plan.customerY + LIST_GAP + order.LINES * order.LINE_HEIGHT,
     draw(sheet, now) {
       const scene = { ...setting, ...plan, sheet, now };
 
@@ -47,7 +50,7 @@ function drawing(setting) {
       for (const node of OWNERS) owner(scene, node);
       for (const flight of flying(setting.film, now.time)) inFlight(scene, flight);
       customer(scene);
-      receipts(scene);
+      numberedSteps(scene);
     },
   };
 }
@@ -70,6 +73,7 @@ function layout({ film, width, args }) {
     keepsServing: bugs.some(bug => film.header.node?.endsWith(`/${bug}`)),
     copies: new Map(OWNERS.map(node => [node, shards.map(shard => copyOf(film, node, shard))])),
     history: exchanges(film),
+    steps: stepsOf(film, OWNERS, shards[0]),
   };
 }
 
@@ -89,10 +93,6 @@ const copyAt = ({ copies, now }, node, slot) =>
 const isServed = ({ keepsServing }, { state }) =>
   state === 'serving' || (state === 'kept' && keepsServing);
 
-/** @type {(scene: Scene, value?: string) => string} */
-const valueName = ({ film }, value) =>
-  value === undefined ? 'empty' : (film.lesson.say(`value ${value}`) ?? value);
-
 /** Where a message between the servers is. @type {(scene: Scene, flight: Flight) => number} */
 function positionOf(scene, flight) {
   const [from, to] = [centreOf(scene, flight.from), centreOf(scene, flight.to)];
@@ -111,7 +111,7 @@ function road(scene) {
   arrow(sheet, ends.flat(), { stroke: move ? 'ink' : 'rule', width: 2 });
   if (move && move.gone <= now.time) {
     const words = move.isLost ? 'copy lost' : 'copy sent';
-    sheet.text('text', width / 2, y - 14, words, { size: isWide ? 14 : 12, anchor: 'middle' });
+    sheet.text('text', width / 2, y - 20, words, { size: isWide ? 14 : 12, anchor: 'middle' });
   }
 
   const text = ['no owner', 'one owner', 'two owners'][owners];
@@ -164,7 +164,7 @@ function heldCopy(scene, node, slot) {
 
 /** @type {(scene: Scene, copy: Copy) => { look: BoxLook, words: string }} */
 function appearance(scene, copy) {
-  if (copy.state === 'lost') return { look: DELETED, words: '✗ deleted' };
+  if (copy.state === 'lost') return { look: DELETED, words: 'deleted' };
   if (!isServed(scene, copy)) return { look: STATES.paused, words: 'not serving' };
 
   return { look: STATES.leader, words: copy.state === 'kept' ? 'still serving' : 'serving' };
@@ -176,7 +176,7 @@ function contents(scene, { x, y, w }, shard, value, ink) {
   const style = { fill: ink, anchor: /** @type {const} */ ('middle') };
 
   sheet.text('front', x + w / 2, y + 18, `shard ${shard}`, { ...style, size: 13 });
-  const text = valueName(scene, value);
+  const text = order.valueName(scene.film, value);
   sheet.text('front', x + w / 2, y + 45, text, { ...style, size: isWide ? 20 : 15, bold: true });
 }
 
@@ -205,23 +205,33 @@ function wire(scene, node) {
   return [...start, centreOf(scene, node), scene.serverHeight + 2];
 }
 
+/** @type {(scene: Scene, flight: Flight) => number[]} */
+function messagePoint(scene, flight) {
+  const { film, now, width, serverWidth, serverHeight } = scene;
+  const { from, to, label } = flight;
+  const part = progress(film, flight, now.time);
+
+  if (label === 'Moved') {
+    const gap = width - 2 * serverWidth;
+    const side = from === OLD_OWNER ? 1 : -1;
+    return [width / 2 + side * (part - 0.5) * gap, HEADER + SHARD_HEIGHT - 4];
+  }
+
+  const [x0, y0, x1, y1] = wire(scene, from === GATEWAY ? to : from);
+  const way = from === GATEWAY ? part : 1 - part;
+  return [x0 + (x1 - x0) * way, Math.max(serverHeight + 12, y0 + (y1 - y0) * way)];
+}
+
 /** A click drops a message. @type {(scene: Scene, flight: Flight) => void} */
 function inFlight(scene, flight) {
-  const { sheet, film, now, width, serverHeight } = scene;
-  const { from, to, label } = flight;
+  const { sheet, film, now, width } = scene;
+  const { label } = flight;
   const isLost = isGone(film, flight, now.time);
 
   if (label === 'Move') return travellingCopy(scene, flight, isLost);
   if (label !== 'Moved' && !label.startsWith('Client')) return;
 
-  const part = progress(film, flight, now.time);
-  const [x0, y0, x1, y1] = wire(scene, from === GATEWAY ? to : from);
-  const way = from === GATEWAY ? part : 1 - part;
-  const gap = width - 2 * scene.serverWidth;
-  const [x, y] = label === 'Moved'
-    ? [width / 2 + (from === OLD_OWNER ? 1 : -1) * (part - 0.5) * gap, HEADER + SHARD_HEIGHT - 4]
-    : [x0 + (x1 - x0) * way, Math.max(serverHeight + 12, y0 + (y1 - y0) * way)];
-
+  const [x, y] = messagePoint(scene, flight);
   const neighbours = flying(film, now.time).filter(it => it.label.startsWith('Client'));
   const hasWords = label === 'Moved' || flight === neighbours.at(-1);
   if (isLost) cross(sheet, x, y);
@@ -259,30 +269,64 @@ function customer(scene) {
   }
 }
 
-/** The customer's latest requests, and what came of them. @param {Scene} scene */
-function receipts(scene) {
-  const { sheet, film, now, width, history, customerY, isWide } = scene;
-  const sent = history.filter(({ request: it }) => film.begin <= it.sent && it.sent <= now.time);
-  const size = isWide ? 15 : 13;
+/** Lists the latest steps, and repeats each number where it happened. @param {Scene} scene */
+function numberedSteps(scene) {
+  const { sheet, film, now, width, steps, history, customerY } = scene;
+  const lines = order.latestLines(film, now, steps, history);
+  const x = Math.max(0, (width - LIST_WIDTH) / 2);
+  order.numberedList(sheet, { x, y: customerY + LIST_GAP, w: width - x }, lines);
 
-  for (const [nth, exchange] of sent.slice(-LINES).entries()) {
-    const y = customerY + 54 + nth * LINE;
-    const { text, fill } = outcome(scene, exchange);
-    const asked = `${exchange.request.text}: `;
-    const x = (width + textWidth(asked, size) - textWidth(text, size, true)) / 2;
+  /** @type {(kind: string, node?: number) => Line | undefined} */
+  const latest = (kind, node) =>
+    lines.findLast(({ step }) => step?.kind === kind && (node ?? step.node) === step.node);
 
-    sheet.text('text', x - 4, y, asked.trim(), { size, anchor: 'end' });
-    sheet.text('text', x + 2, y, text, { size, bold: true, fill });
+  markSend(scene, latest('send'));
+  for (const node of OWNERS) {
+    markDeletion(scene, node, latest('delete', node));
+    markRequest(scene, node, latest('serve', node));
   }
 }
 
-/** @type {(scene: Scene, exchange: Exchange) => { text: string, fill: string }} */
-function outcome(scene, { response, written }) {
-  const { film, now } = scene;
-  if (!response || response.ends > now.time) return { text: 'waiting…', fill: 'muted' };
-  if (written) return { text: '✓ saved', fill: 'green' };
+/** @type {(scene: Scene, line?: Line) => void} */
+function markSend(scene, line) {
+  const { sheet, film, now, width, shardWidth } = scene;
+  const reach = shardWidth / 2 + 10;
+  const isCovered = flying(film, now.time).some(flight =>
+    flight.label === 'Move' && Math.abs(positionOf(scene, flight) - width / 2) < reach);
 
-  const value = valueName(scene, valueIn(film, response));
-  const isWrong = film.findings.some(({ at }) => at === response.ends);
-  return isWrong ? { text: `✗ ${value}`, fill: 'bad' } : { text: value, fill: 'ink' };
+  if (line && !isCovered) order.numberMark(sheet, width / 2, HEADER + SHARD_HEIGHT / 2, line);
+}
+
+/** @type {(scene: Scene, node: number, line?: Line) => void} */
+function markDeletion(scene, node, line) {
+  const { state } = copyAt(scene, node, 0);
+  if (!line || state === 'serving' || state === 'kept') return;
+
+  const x = centreOf(scene, node);
+  const y = HEADER + SHARD_HEIGHT + 15;
+  const style = { size: 13, bold: true, fill: line.tone, anchor: /** @type {const} */ ('middle') };
+
+  order.numberMark(scene.sheet, x - textWidth('deleted', 13, true) / 2 - 14, y, line);
+  // A lost copy is still drawn, and has this word already.
+  if (state === 'absent') scene.sheet.text('text', x, y, 'deleted', style);
+}
+
+/** @type {(scene: Scene, node: number, line?: Line) => void} */
+function markRequest(scene, node, line) {
+  if (line?.step?.kind !== 'serve') return;
+
+  const { sheet, film, now, width, isWide } = scene;
+  const [x0, y0, x1, y1] = wire(scene, node);
+  const [x, y] = [x0 + (x1 - x0) * 0.3, y0 + (y1 - y0) * 0.3];
+  const isCovered = flying(film, now.time).some(flight =>
+    flight.label.startsWith('Client') && [flight.from, flight.to].includes(node) &&
+    Math.abs(messagePoint(scene, flight)[1] - y) < 20);
+  if (isCovered) return;
+
+  const isLeft = node === OLD_OWNER;
+  const size = isWide ? 14 : 12;
+  const text = fitted(line.step.exchange.request.text, Math.min(x, width - x) - 14, size);
+  const anchor = isLeft ? 'end' : 'start';
+  order.numberMark(sheet, x, y, line);
+  sheet.text('text', x + (isLeft ? -14 : 14), y + 5, text, { size, fill: line.tone, anchor });
 }

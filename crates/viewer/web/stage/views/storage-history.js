@@ -12,6 +12,10 @@ import { origins } from '../calls.js';
  * @property {number} lostAt
  */
 
+/** How often the power has been cut so far. @type {(film: Film, now: Now) => number} */
+export const powerCuts = ({ run }, { event }) =>
+  run.trace.events.kind.filter((kind, id) => kind === CRASH && id <= event).length;
+
 /**
  * `counter` names the shape with the last order's number. The first sync or crash after a write
  * decides its fate.

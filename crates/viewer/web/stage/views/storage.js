@@ -3,9 +3,10 @@
  * switch. An order falls from the top as far as the node sends it.
  */
 import { STATES } from '../../vocabulary.js';
+import { plural } from '../../words.js';
 import { firstWord, linesOf, timers } from '../film.js';
 import { NARROW, arrow, centred } from './marks.js';
-import { ordersOf } from './storage-history.js';
+import { ordersOf, powerCuts } from './storage-history.js';
 import { customers, records } from './storage-orders.js';
 import { disk } from './things.js';
 
@@ -29,6 +30,7 @@ function inside(setting) {
     height: HEIGHT,
     draw(sheet, now) {
       casing(sheet, now, layout);
+      outages(sheet, powerCuts(film, now), layout);
       memory(sheet, setting, now, layout);
       bufferAndDisk(sheet, now, layout);
       syncButton(sheet, setting, now, layout);
@@ -58,7 +60,7 @@ function casing(sheet, now, { body, memory: tier }) {
     ...(isOff ? STATES.down : STATES.plain),
     r: 14,
   });
-  sheet.text('text', tier.x, 30, 'Server', { size: 16, bold: true });
+  sheet.text('text', tier.x, 25, 'Server', { size: 16, bold: true });
 
   const lever = { x: tier.x + tier.w - 66, y: 13, w: 66, h: 34 };
   const knob = lever.x + (isOff ? 17 : lever.w - 17);
@@ -66,7 +68,7 @@ function casing(sheet, now, { body, memory: tier }) {
   sheet.rect('front', lever.x, lever.y, lever.w, lever.h, { fill: tone, r: 17 });
   sheet.disc('front', knob, 30, 14, { fill: 'page' });
   bolt(sheet, knob, 30, isOff ? 'rule' : 'amber');
-  sheet.text('text', lever.x - 8, 30, isOff ? 'Power off' : 'Power on', {
+  sheet.text('text', lever.x - 8, 25, isOff ? 'Power off' : 'Power on', {
     size: 14,
     bold: true,
     fill: tone,
@@ -74,6 +76,14 @@ function casing(sheet, now, { body, memory: tier }) {
   });
 
   now.places.push({ ...lever, node: 0, label: isOff ? 'Turn the power on' : 'Cut the power' });
+}
+
+/** @type {(sheet: Sheet, count: number, layout: Layout) => void} */
+function outages(sheet, count, { memory: tier }) {
+  if (count === 0) return;
+
+  const text = `after ${plural(count, 'power cut')}`;
+  sheet.text('text', tier.x, 46, text, { size: 13, bold: true, fill: 'bad' });
 }
 
 /** @type {(sheet: Sheet, x: number, y: number, fill: string) => void} */

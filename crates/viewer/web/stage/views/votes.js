@@ -1,6 +1,6 @@
 /**
- * Three servers vote on one of two people. Each person stands on their votes, and wins by reaching
- * the line. With the argument `once`, there are no ballots, and a vote is final.
+ * Three servers vote on one of two people. A person's votes are stacked below them, and win by
+ * reaching the line. With the argument `once`, there are no ballots, and a vote is final.
  */
 import { textWidth } from '../../text.js';
 import { STATES, identity } from '../../vocabulary.js';
@@ -21,9 +21,9 @@ import { entry } from './things.js';
  * @property {number[][]} seats The centre of each server.
  */
 
-const HEIGHT = 408;
+const HEIGHT = 430;
 /** The votes are stacked on this line. */
-const FLOOR = 196;
+const FLOOR = 218;
 const CARD = { w: 110, h: 50 };
 const SERVER = { w: 72, h: 48 };
 /** How long a vote takes to reach its stack. */
@@ -46,7 +46,7 @@ function election({ film, width, args }) {
       x,
       tone: identity(nth),
     })),
-    seats: [[columns[0], 272], [width / 2, 358], [columns[1], 272]],
+    seats: [[columns[0], 294], [width / 2, 380], [columns[1], 294]],
   };
   const all = votesOf(film);
 
@@ -107,7 +107,7 @@ function score(sheet, { width }, stacks) {
 }
 
 /**
- * Only the votes of one ballot add up, so a candidate stands on those of their best one.
+ * Only the votes of one ballot add up, so a candidate's stack has those of their best one.
  * @type {(candidate: Candidate, current: Vote[]) => Vote[]}
  */
 function stackOf({ name }, current) {
@@ -134,10 +134,21 @@ function podium(sheet, hall, now, candidate, stack) {
       card(sheet, hall, vote, candidate, y);
     }
   }
+  for (let nth = stack.length; nth < majority(film); nth++) missingVote(sheet, candidate, nth);
 
-  const feet = FLOOR - height - 1;
+  // Below the line, a head would seem to count towards it.
+  const feet = FLOOR - Math.max(height, majority(film) * CARD.h + 10) - 1;
   person(sheet, candidate.x - 28, feet - 20, candidate.tone.stroke, 2);
   sheet.text('text', candidate.x - 6, feet - 16, candidate.name, { size: 17, bold: true });
+}
+
+/** @type {(sheet: Sheet, candidate: Candidate, nth: number) => void} */
+function missingVote(sheet, { x }, nth) {
+  const y = FLOOR - (nth + 0.5) * CARD.h;
+  const look = { stroke: 'rule', width: 1.5, dash: [4, 3] };
+
+  sheet.rect('back', x - CARD.w / 2 + 1, y - CARD.h / 2 + 4, CARD.w - 2, CARD.h - 8, look);
+  sheet.text('back', x, y, 'no vote', { size: 13, fill: 'muted', anchor: 'middle' });
 }
 
 /** @type {(sheet: Sheet, hall: Hall, vote: Vote, candidate: Candidate, y: number) => void} */

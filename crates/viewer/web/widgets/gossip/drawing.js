@@ -11,7 +11,7 @@ import { SERVERS, lastRound } from './model.js';
 
 const FIELD = { top: 34, height: 250 };
 const CHART = { top: 310, height: 70 };
-export const HEIGHT = CHART.top + CHART.height + 4;
+export const HEIGHT = CHART.top + CHART.height + 20;
 
 const NARROW = 520;
 /** When only this many servers lack the news, each of them is pointed out. */
@@ -156,7 +156,8 @@ function drawChart(run, round, width) {
   const step = width / run.informed.length;
   const bottom = CHART.top + CHART.height;
   const isRoomy = step >= 30;
-  const caption = width < NARROW ? 'By round' : 'Servers that know, by round';
+  const numberEvery = isRoomy ? 1 : step >= 8 ? 5 : 10;
+  const caption = width < NARROW ? 'Up to date' : 'Servers that know';
 
   // The rounds to come would give the result away before the reader has begun.
   const counts = round === 0 ? [1] : run.informed;
@@ -167,15 +168,19 @@ function drawChart(run, round, width) {
     const box = { x: x - step * 0.4, y: bottom - height, width: step * 0.8, height };
     const tense = ['past', 'current', 'future'][Math.sign(nth - round) + 1];
     const hasLabel = isRoomy || tense === 'current';
+    // The word "round" takes the place of the first numbers.
+    const hasNumber = nth % numberEvery === 0 && x > 48;
 
     return svg('g', { class: `bar ${tense}` },
       svg('rect', box),
-      hasLabel && label(Math.min(Math.max(x, 5), width - 17), box.y - 4, count));
+      hasLabel && label(Math.min(Math.max(x, 5), width - 17), box.y - 4, count),
+      hasNumber && label(Math.min(x, width - 9), bottom + 14, nth));
   });
 
   return [
     label(0, CHART.top + 16, caption, 'caption'),
     svg('path', { d: `M0 ${bottom + 0.5}H${width}`, class: 'axis' }),
+    label(0, bottom + 14, 'round', 'unit'),
     bars,
   ];
 }
