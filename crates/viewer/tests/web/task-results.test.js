@@ -4,6 +4,7 @@ import { after, test } from 'node:test';
 import { isScripted, networkSettings } from '../../web/stage/controls.js';
 import { Gestures } from '../../web/stage/gestures.js';
 import { isDone } from '../../web/stage/goals.js';
+import { scenery } from '../../web/stage/scenery.js';
 import { Tasks } from '../../web/stage/tasks.js';
 import { PIECES, headlessEngine, openLink } from './headless.js';
 
@@ -78,12 +79,27 @@ test("the second task starts without the first one's slider, and needs its own v
   await tasks.next();
   assert.deepEqual([tasks.player.play.set, tasks.reminder], [{}, '']);
 
-  // Its result says that almost no more requests fail, but with a single shard many do.
+  // Its result says that only a few more requests fail, but with a single shard many do.
   await slide(tasks, { shards: 1 });
   assert.equal(tasks.showsResult, false);
 
   await slide(tasks, { shards: 4 });
   assert.ok(tasks.showsResult);
+});
+
+test("crashing S1 only ends the duel if S1 hasn't won yet", async () => {
+  for (const [paragraph, isSolved] of [[2, true], [undefined, false]]) {
+    const { player, current } = await openTasks('duel');
+    if (paragraph) player.reach(paragraph);
+    else player.seek(Infinity);
+    await player.move('crash n1');
+    player.seek(Infinity);
+
+    const { shapes } = scenery(player.film, 683).draw(player.time);
+    const texts = shapes.flatMap(shape => shape.text ?? []);
+    assert.ok(texts.some(text => text.endsWith(' wins')));
+    assert.equal(isDone(player, current, () => texts), isSolved);
+  }
 });
 
 /** How many positions of a slider meet a `set` goal. */

@@ -61,6 +61,21 @@ for (const start of [browser, firefox])
       await page.run(`Object.keys(localStorage).forEach(key => localStorage.removeItem(key))`);
     });
 
+    if (isChromium) it('returns from a lesson to the first case of a newcomer', async () => {
+      await open('index.html');
+      await open('what-broke.html');
+      await answer(page, true);
+      await page.follow(() => page.run(`location.href = 'retries.html'`));
+      await page.run('history.back()');
+      await page.until(`location.pathname.endsWith('what-broke.html')`);
+
+      // This is what a browser sends when it restores the page from its cache.
+      await page.run(`dispatchEvent(new PageTransitionEvent('pageshow', { persisted: true }))`);
+      await press(page, MAIN, 'Next case');
+      await shows(page, 'Case 2 of 10');
+      await page.run('localStorage.clear()');
+    });
+
     it('plays a round from its code, survives a reload, and shows the result on the map', async () => {
       await open(`what-broke.html#round=${CODE}`);
       for (const [index, item] of ROUND.entries()) {

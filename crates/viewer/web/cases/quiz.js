@@ -108,6 +108,7 @@ export class Quiz {
       round.save({ ...picks, marks });
       // A first case begins on the start page, and a reload must return to it.
       history.replaceState(history.state, '', round.href);
+      this.#refresh = catchUp;
       shown = JSON.stringify(round.saved);
       return true;
     };

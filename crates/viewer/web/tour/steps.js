@@ -18,6 +18,7 @@ export async function performSteps(figure, steps) {
 
   for (const step of steps.split(';').map(text => text.trim())) {
     await untilIdle(figure);
+    figure.dispatchEvent(new Event('instruction'));
     if (await figure.perform?.(step)) continue;
 
     const [name, value] = step.split(/ = (.*)/);

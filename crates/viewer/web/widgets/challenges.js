@@ -3,8 +3,8 @@
  * A goal that was met once stays marked as done.
  */
 import { fill, h } from '../dom.js';
-import { DoneTasks } from '../stage/done-tasks.js';
 import { button } from './frame.js';
+import { Progress } from './progress.js';
 
 /** The stage after the last challenge. */
 export const EXPLORING = 'exploring';
@@ -16,7 +16,8 @@ export class Challenges {
   next = button('', () => this.open(this.#index + 1), { className: 'onward' });
   #index = 0;
   #goals;
-  #done;
+  /** The goals met on this visit, even by an instruction. @type {Set<string>} */
+  #seen = new Set();
   #onOpen;
 
   /**
@@ -26,7 +27,7 @@ export class Challenges {
    */
   constructor(widget, goals, onOpen) {
     this.#goals = Object.entries(goals);
-    this.#done = new DoneTasks(`widgets/${widget}`, this.#goals.length);
+    this.progress = new Progress(`widgets/${widget}`, this.#goals.length);
     this.#onOpen = onOpen;
   }
 
@@ -35,8 +36,13 @@ export class Challenges {
     return this.#goals[this.#index]?.[0] ?? EXPLORING;
   }
 
+  /** Whether the reader has seen this goal met, and is ready for its remedy. */
   get isMet() {
-    return this.current !== EXPLORING && this.#done.has(this.#index);
+    return this.#seen.has(this.current) || this.#isDone;
+  }
+
+  get #isDone() {
+    return this.current !== EXPLORING && this.progress.has(this.#index);
   }
 
   /** @param {number} index */
@@ -55,15 +61,16 @@ export class Challenges {
 
   /** Nothing changes until `show`, so that it can wait for an animation. @param {string} key */
   meet(key) {
-    this.#done.add(this.#goals.findIndex(([it]) => it === key));
+    this.#seen.add(key);
+    this.progress.add(this.#goals.findIndex(([it]) => it === key));
   }
 
   show() {
     const { length } = this.#goals;
-    const lead = `${this.isMet ? '✓ ' : ''}Challenge ${this.#index + 1} of ${length}. `;
+    const lead = `${this.#isDone ? '✓ ' : ''}Challenge ${this.#index + 1} of ${length}. `;
     const [, text] = this.#goals[this.#index] ?? [];
 
-    fill(this.mark, this.#done.summary);
+    fill(this.mark, this.progress.summary);
     fill(this.element, text ? [h('b', null, lead), text] : 'Combine the settings as you like.');
     fill(this.next, this.#nextLabel);
   }

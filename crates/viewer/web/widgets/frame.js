@@ -2,19 +2,24 @@
 import { fill, h } from '../dom.js';
 
 /** @import { Child } from '../dom.js' */
+/** @import { Progress } from './progress.js' */
 
 /**
  * @param {string} name
  * @param {string} title
- * @param {{ element: HTMLElement, mark?: HTMLElement }} goal A `Goal` or a `Checklist`.
+ * @param {{ element: HTMLElement, mark?: HTMLElement, progress?: Progress }} goal
+ *   A `Goal` or `Challenges`.
  * @param {Child[]} children
  * @returns {HTMLElement}
  */
 export function card(name, title, goal, ...children) {
-  return h('section', { className: `widget ${name}`, 'aria-label': title },
+  const element = h('section', { className: `widget ${name}`, 'aria-label': title },
     h('p', { className: 'title' }, goal.mark, title),
     goal.element,
     children);
+
+  goal.progress?.follow(element);
+  return element;
 }
 
 /** @type {(...children: Child[]) => HTMLElement} */

@@ -182,13 +182,40 @@ onEachDevice('coin', widget => {
   });
 
   test('a theft that the lesson demonstrates reveals its defence, but earns no star', async () => {
-    assert.ok(await widget.page.run(`${part()}.perform('Theft 2')`));
-    await press(...THEFTS.spent.clicks);
+    await widget.instruct('Theft 2; Spend coin C; Spend coin C');
     await widget.shows('Turn on “Spent-coin checks”');
     assert.deepEqual(await texts('[role=switch]'), ['Signatures', 'Spent-coin checks']);
 
     await press('Start over', ...THEFTS.spent.clicks);
     await widget.shows('Spent-coin checks★');
+  });
+
+  test('after a demonstration, a replay earns no star, but the reader’s own theft does', async () => {
+    await widget.instruct('Theft 1; Take; Wait');
+    await press('Signatures', 'Signatures');
+    await widget.shows('Stolen!', '.status');
+    assert.deepEqual(await texts('[role=switch]'), ['Signatures']);
+
+    await press('Signatures', ...THEFTS.spent.clicks);
+    await widget.shows('Spent-coin checks★');
+  });
+
+  test('a demonstration leaves the saved defences and race alone', async () => {
+    const saved = () => widget.page.run('({ ...localStorage })');
+    await widget.reach('mining-in-secret');
+    await press('Signatures', 'Spent-coin', 'Hash links', 'Work', 'Spend coin C');
+    const before = await saved();
+
+    await widget.instruct('Theft 1; Take; Wait');
+    await widget.instruct('Theft 6; 60%; Spend coin C; Edit payment C');
+    assert.deepEqual(await saved(), before);
+
+    // A reader who takes over comes back to the same game.
+    await press('Mine');
+    const switches = await texts('[aria-checked=true]');
+    await widget.load('coin');
+    assert.equal(switches.length, 5);
+    assert.deepEqual(await texts('[aria-checked=true]'), switches);
   });
 
   test('turning on hash links changes every hash on show', async () => {

@@ -68,10 +68,9 @@ async function take(step) {
   await widget.page.until(`${part()}.ariaBusy !== 'true'`);
 }
 
-/** How many goals the widget shows as done, in its checklist or above its title. */
+/** How many goals the widget shows as done, above its title. */
 async function countDone(total) {
-  const mark = await widget.page.run(`${part('.done-mark')}?.textContent`);
-  if (mark === undefined) return widget.page.run(`${part()}.querySelectorAll('.met').length`);
+  const mark = await widget.page.run(`${part('.done-mark')}.textContent`);
   return mark === '✓ Done' ? total : Number(/\d+/.exec(mark) ?? 0);
 }
 
@@ -100,5 +99,68 @@ for (const [name, goals] of Object.entries(SOLUTIONS)) {
     assert.equal(await countDone(goals.length), goals.length);
     assert.deepEqual(goals.filter(([, result]) => status.includes(result)), []);
     assert.deepEqual(widget.page.problems.splice(0), []);
+  });
+}
+
+const stored = () => widget.page.run('Object.keys(localStorage)');
+
+/** An instruction that meets a goal, a part of its result, and the reader's own way to meet it. */
+const DEMONSTRATIONS = {
+  content: [
+    'Publish; Bob fetches; Tamper; Carol', 'a forgery',
+    [reach('the-name-checks-the-file'), 'Start over', ...FORGERY],
+  ],
+  ids: ['Challenge 2; UUIDv7; Take', 'one shard takes every insert', ['Take']],
+  indexes: ['Challenge 1; Slow shard 2; Log in Ann', 'a shard that had nothing', ['Log in Ann']],
+  liar: ['Tell S3: Bob; Send', 'You sold the ticket twice', ['Send']],
+  windows: ['Event = on; Allowed = 110', 'Fast, and right in the end', ['Event', 'Event']],
+};
+
+for (const [name, [instruction, result, ownSteps]] of Object.entries(DEMONSTRATIONS)) {
+  test(`${name}: an instruction earns nothing, but the reader's next win counts`, async () => {
+    await widget.open(name);
+    await widget.reach('the-name-checks-the-file');
+    await widget.instruct(instruction);
+    await widget.shows(result, '.status');
+
+    // A new section makes some widgets check their goal again.
+    await widget.click('.title');
+    await widget.reach('somebody-has-to-keep-it');
+    await widget.reach('publish-then-correct');
+    assert.deepEqual(await stored(), []);
+
+    for (const step of ownSteps) await take(step);
+    assert.equal((await stored()).length, 1);
+  });
+}
+
+test('a demonstrated problem reveals its remedy', async () => {
+  await widget.open('ids');
+  await widget.instruct(DEMONSTRATIONS.ids[0]);
+  assert.ok((await widget.controls()).includes('Shard by hash'));
+  assert.doesNotMatch(await widget.text('.goal'), /✓/);
+});
+
+/** Steps that do other harm than the goal asks for, and a part of their result. */
+const OTHER_HARM = {
+  content: [
+    [reach('somebody-has-to-keep-it'), pressIn('Alice', 'Publish'), 'Go offline', 'Wait', 'Carol'],
+    '',
+  ],
+  editors: [[
+    reach('why-the-obvious-ways-fail'), 'Positions',
+    type('.by-A textarea', 'Buy oat milk'), type('.by-B textarea', 'Buy milk and tea'), 'Sync',
+  ], 'The notes disagree'],
+  liar: [[
+    reach('the-rules'), 'Add a fourth', 'Alice trusts', 'Tell Alice: Bob', 'Send',
+  ], 'You fooled Alice'],
+};
+
+for (const [name, [steps, result]] of Object.entries(OTHER_HARM)) {
+  test(`${name}: other harm doesn't meet the goal`, async () => {
+    await widget.open(name);
+    for (const step of steps) await take(step);
+    await widget.shows(result, '.status.bad');
+    assert.equal(await countDone(1), 0);
   });
 }

@@ -21,7 +21,7 @@ export const part = (selector = '') => find(`.widget ${selector}`);
 function recordTexts() {
   window.widgetTexts = new Set();
   const record = () => {
-    for (const element of document.querySelectorAll('.goal, .checklist, .status, .ending')) {
+    for (const element of document.querySelectorAll('.goal, .status, .ending')) {
       window.widgetTexts.add(element.textContent);
     }
   };
@@ -88,6 +88,12 @@ export class Widget {
     const event = `new CustomEvent('section', { detail: '${anchor}' })`;
     await this.page.run(`${part()}.dispatchEvent(${event})`);
     await this.page.until(`${part()}.ariaBusy !== 'true'`);
+  }
+
+  /** Performs an instruction's steps, as its button in a lesson does. */
+  async instruct(steps) {
+    await this.page.run(`import('${this.server.address}web/tour/steps.js')
+      .then(({ performSteps }) => performSteps(${part()}, ${JSON.stringify(steps)}))`);
   }
 
   /** The names of the controls that the reader sees. */

@@ -72,8 +72,8 @@ class Figure {
     this.switches, this.status.element, this.wallets, this.nodes, this.chains, this.ending,
     this.controls);
   queue = Promise.resolve();
-  /** A theft that the lesson's text carries out earns no stars. */
-  isDemonstration = false;
+  /** A theft that an instruction finished earns nothing, even when a switch replays it. */
+  isLastMoveOwn = true;
   /** What the nodes are shown receiving. @type {Broadcast | undefined} */
   broadcast;
 
@@ -97,14 +97,17 @@ class Figure {
 
     const rules = Object.fromEntries(DEFENCES.map(({ id }, index) => [id, index + 1 < number]));
     this.growth.reach(CHALLENGES[number - 1].section);
-    saveRules(rules);
-    this.restart({ ...DEFAULT_LUCK, rules }, { isDemonstration: true });
+    this.restart({ ...DEFAULT_LUCK, rules });
     return true;
   }
 
   /** @param {Defence} id */
   offers(id) {
     return this.growth.has(sectionAfter(id));
+  }
+
+  get isDemonstrating() {
+    return this.goal.progress.isDemonstrating;
   }
 
   get missing() {
@@ -134,14 +137,14 @@ class Figure {
 
   play = (/** @type {Move} */ move) => this.enqueue(async () => {
     if (this.game.isWon || this.game.isOutOfTime) return;
+    this.isLastMoveOwn = !this.isDemonstrating;
     await this.game.apply(move);
     await this.show(this.game.outcomes.at(-1));
   });
 
   /** @param {Partial<Settings>} changes */
-  restart(changes = {}, { isDemonstration = false } = {}) {
+  restart(changes = {}) {
     this.enqueue(async () => {
-      this.isDemonstration = isDemonstration;
       this.game = await Game.play({ ...this.game.settings, ...changes });
       await this.show();
     });
@@ -153,20 +156,26 @@ class Figure {
       const { settings, rules, moves, outcomes: before, isWon: wasWon } = this.game,
         luck = moves.length ? settings : DEFAULT_LUCK;
       this.game = await Game.play({ ...luck, rules: { ...rules, [id]: isOn } }, moves);
-      saveRules(this.game.rules);
+      if (!this.isDemonstrating) saveRules(this.game.rules);
       const { outcomes } = this.game,
         stopped = outcomes.find((it, index) => it.isRejected && !before[index]?.isRejected);
       await this.show(stopped ?? outcomes.at(-1), wasWon || Boolean(stopped));
     });
   }
 
-  /** @param {Outcome} [outcome] */
-  async show(outcome, isReplay = false) {
-    const { game, status } = this;
+  /** @param {boolean} isReplay */
+  save(isReplay) {
+    const { game } = this;
     // After a replay that stops the theft, the next visit starts with the next challenge.
     const isOver = game.isWon || game.isOutOfTime || isReplay;
     if (isOver || game.moves.length === 0) forgetGame();
     else saveGame(game);
+  }
+
+  /** @param {Outcome} [outcome] */
+  async show(outcome, isReplay = false) {
+    const { game, status } = this;
+    if (!this.isDemonstrating) this.save(isReplay);
 
     if (game.isWon) await this.showWin();
     else if (game.isOutOfTime) {
@@ -206,13 +215,15 @@ class Figure {
 
   async showWin() {
     if (this.isComplete) {
-      saveWin(this.game.settings.share);
-      this.goal.meet();
+      if (this.isLastMoveOwn) {
+        saveWin(this.game.settings.share);
+        this.goal.meet();
+      }
       this.status.show([h('b', null, 'Stolen! '), describeFinalWin(this.game)], 'bad');
       return;
     }
     const remedy = await findRemedy(this.game);
-    if (remedy && !this.isDemonstration) earnStars(remedy.id, this.missing.length === 1 ? 2 : 1);
+    if (remedy && this.isLastMoveOwn) earnStars(remedy.id, this.missing.length === 1 ? 2 : 1);
     this.growth.reach(remedy ? sectionAfter(remedy.id) : RACE.section);
 
     const text = remedy

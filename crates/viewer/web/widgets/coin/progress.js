@@ -32,8 +32,9 @@ export const saveRules = rules => store.set(RULES_KEY, IDS.filter(id => rules[id
 
 export const savedGame = () => parseCoinGame(store.get(GAME_KEY));
 
-/** @param {Game} game */
-export function saveGame({ settings: { share, seed }, moves }) {
+/** The moves need their defences, which an instruction may have changed. @param {Game} game */
+export function saveGame({ settings: { share, seed }, rules, moves }) {
+  saveRules(rules);
   store.set(GAME_KEY, JSON.stringify({ share, seed, moves }));
 }
 

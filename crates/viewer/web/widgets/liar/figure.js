@@ -118,7 +118,7 @@ class Game {
       isBroken = round.outcome === 'split' || round.outcome === 'deceived';
     fill(board, drawing(round, PHASES.length));
     status.show([h('b', null, headline), ' ', detail], isBroken ? 'bad' : 'good');
-    if (isBroken) this.goal.meet();
+    if (round.outcome === 'split') this.goal.meet();
 
     if (isBroken) this.growth.reach(FOURTH_SERVER);
     if (this.hasFourServers) this.growth.reach(CLIENT);
