@@ -143,6 +143,17 @@ fn a_write_that_a_test_expects_to_be_rejected_is_overlapped_with_its_cause() {
 }
 
 #[test]
+fn a_signup_gets_a_new_name_whatever_its_route_is_called() {
+    let here = club("authors");
+    for file in ["app.py", "suite.py"] {
+        write(&here, file, &read(here.join(file)).replace("/users", "/authors"));
+    }
+
+    let list = record(&here, "", "notes notes", 0, &["POST /authors"]);
+    assert!(list.contains("{number}@example.com") && !list.contains("LOGIN"), "{list}");
+}
+
+#[test]
 fn a_pause_between_two_writes_is_kept() {
     let here = club("pause");
     let list = record(&here, "", "slow_comment", 0, &[]);

@@ -456,8 +456,10 @@ impl Translator<'_, '_> {
             return None;
         }
 
-        let (request, is_unique) =
-            (self.current(), (is_usual && !self.is_login) != self.guesses.reversed.contains(value));
+        // A signup may look like a login. If it really is one, a new name fails and is reversed.
+        let seems_unique = is_new || is_usual && !self.is_login;
+        let is_unique = seems_unique != self.guesses.reversed.contains(value);
+        let request = self.current();
         self.result.typed.push(Typed {
             request,
             name: name.into(),

@@ -8,7 +8,7 @@ use super::coverage::Route;
 use super::links::Linked;
 
 /// The statuses with which a service rejects a request that it has understood.
-const REJECTIONS: [u16; 6] = [400, 403, 409, 410, 412, 422];
+const REJECTIONS: [u16; 8] = [400, 402, 403, 409, 410, 412, 422, 423];
 /// How far back the first write is looked for.
 const WINDOW: usize = 200;
 const SEPARATOR: &str = " after ";
@@ -65,6 +65,12 @@ fn are_related(requests: &[Linked], first: &Linked, second: &Linked) -> bool {
         second.objects.contains(need) || !second.objects.is_disjoint(&requests[*need].needs)
     };
     is_same_user || first.needs.iter().any(is_shared)
+}
+
+/// What a pair's session has to achieve, if its second write gets this status. One route may have
+/// several rules, such as a quota and a unique name.
+pub fn rejection(status: u16) -> Option<String> {
+    REJECTIONS.contains(&status).then(|| format!("status {status}"))
 }
 
 /// The routes in the name of a pair, or else the name itself.

@@ -10,7 +10,7 @@ use splitbrain_stack_model::config::System;
 
 use super::coverage::{Coverage, Route};
 use super::links::Suite;
-use super::pairs::routes_in;
+use super::pairs::{rejection, routes_in};
 use super::sessions::{Candidate, Kind, Kinds};
 use crate::credentials::last_key;
 use crate::exchange::Exchange;
@@ -214,7 +214,9 @@ impl<'a> Selection<'a> {
         translation.draft.adapt_to(replay);
 
         // A pair's name is not the route of any one request.
-        coverage.add(&kind.route, []);
+        let status = replay.first_pass.last().map(|exchange| exchange.response.status);
+        let is_pair = routes_in(&kind.route.name).count() > 1;
+        coverage.add(&kind.route, status.filter(|_| is_pair).and_then(rejection));
         let route = kind.route.clone();
         let session = Session { route, translation, coverage, is_repeatable: !is_spent };
         let rank =

@@ -11,7 +11,7 @@ use splitbrain_core::SharedSort;
 
 use super::coverage::Route;
 use super::links::{Linked, Suite};
-use super::pairs::Pair;
+use super::pairs::{Pair, rejection};
 use crate::exchange::REQUESTS_MAX;
 
 /// An object with more writes belongs to many tests.
@@ -170,13 +170,13 @@ impl<'a> Cutter<'a> {
         candidates
     }
 
-    /// A kind for each pair of routes that a test sends to check a rule.
+    /// A kind for each pair of routes that a test sends to check a rule, and each way to reject it.
     fn pairs(&self) -> Vec<Kind> {
-        let mut shortest = BTreeMap::<Route, Vec<Candidate>>::new();
+        let mut shortest = BTreeMap::<(Route, Option<String>), Vec<Candidate>>::new();
 
         for pair in (0..self.requests.len()).filter_map(|it| Pair::ending_at(self.requests, it)) {
             // The writes of a user that all tests share only meet by chance.
-            let Linked { user, is_usable, objects, .. } = &self.requests[pair.second];
+            let Linked { user, is_usable, objects, status, .. } = &self.requests[pair.second];
             let writes = self.writes_by.get(user).map_or(0, Vec::len);
             let is_shared_user = user.is_some() && writes > MANY_WRITES;
             let guards_object =
@@ -190,16 +190,18 @@ impl<'a> Cutter<'a> {
             new.dedup();
 
             let length = |all: &[Candidate]| all.last().map_or(usize::MAX, |it| it.members.len());
-            let old = shortest.entry(pair.route(self.requests)).or_default();
+            let old = shortest.entry((pair.route(self.requests), rejection(*status))).or_default();
             if length(&new) < length(old) {
                 *old = new;
             }
         }
 
-        let kinds = shortest.into_iter();
-        kinds
-            .map(|(route, all)| Kind { route, effects: BTreeSet::new(), candidates: all.into() })
-            .collect()
+        let kinds = shortest.into_iter().map(|((route, rejection), all)| Kind {
+            route,
+            effects: BTreeSet::from_iter(rejection),
+            candidates: all.into(),
+        });
+        kinds.collect()
     }
 
     /// Ends with the pair, so that everything else is ready when the trials overlap it.

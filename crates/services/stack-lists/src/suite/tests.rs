@@ -221,6 +221,22 @@ fn a_rejected_write_directly_follows_its_cause() {
 }
 
 #[test]
+fn a_short_test_of_bad_input_does_not_replace_that_of_a_rule() {
+    let traffic = [
+        r#"POST /wallets => 201|{"id":1} => wallets"#,
+        r#"POST /wallets/1/pay|{"cents":5} => 200 => wallets"#,
+        r#"POST /wallets/1/pay|{"cents":-5} => 400 => wallets"#,
+        r#"POST /wallets => 201|{"id":2} => wallets"#,
+        "POST /wallets/2/fill => 200 => wallets",
+        r#"POST /wallets/2/pay|{"cents":70} => 200 => wallets"#,
+        r#"POST /wallets/2/pay|{"cents":80} => 402 => wallets"#,
+    ];
+
+    let all = candidates(&traffic, "POST /wallets/*/pay after POST /wallets/*/pay");
+    assert!(all.contains(&vec![0, 1, 2]) && all.contains(&vec![3, 4, 5, 6]), "{all:?}");
+}
+
+#[test]
 fn a_users_two_objects_stay_together() {
     let user = "authorization: Bearer ann1234token";
     let traffic = [

@@ -8,7 +8,7 @@ use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack_lists::client_draft::ClientDraft;
 use splitbrain_stack_lists::replay::{Difference, Standard};
 use splitbrain_stack_lists::suite::{
-    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite, routes_in,
+    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite, rejection, routes_in,
 };
 use splitbrain_stack_lists::translate::Hints;
 use splitbrain_stack_model::config::{Builtin, RequestList, Role, parse_list};
@@ -320,7 +320,9 @@ impl<'a> Update<'a> {
             // No single request shows the pair of routes that a session may be named for.
             let pair = requests[0].session.clone().filter(|name| routes_in(name).count() > 1);
             if let Some((name, last)) = pair.zip(requests.last()) {
-                coverage.add(&Route { name, machine: last.machine.clone() }, []);
+                let status = replay.first_pass.last().map(|exchange| exchange.response.status);
+                let route = Route { name, machine: last.machine.clone() };
+                coverage.add(&route, status.and_then(rejection));
             }
             Ok(SessionResult { coverage, difference: replay.difference })
         });
