@@ -20,6 +20,8 @@ pub struct Crowd {
     server: Option<NodeId>,
     expected: u64,
     arrived: u64,
+    /// How many fans had arrived when a server last responded, or the crowd last moved on.
+    heard_at: u64,
     waiting: BTreeSet<u64>,
     served: u64,
     turned_away: u64,
@@ -34,6 +36,8 @@ impl Crowd {
     }
 
     pub(crate) fn on_message(&mut self, cx: &mut Cx, from: NodeId, message: &Message) {
+        self.heard_at = self.arrived;
+
         match *message {
             Message::Receipt { id, .. } => self.served += u64::from(self.waiting.remove(&id)),
             Message::Busy { id } => self.turned_away += u64::from(self.waiting.remove(&id)),
@@ -48,8 +52,7 @@ impl Crowd {
 
     pub(crate) fn on_timer(&mut self, cx: &mut Cx, timer: Timer) {
         if let Timer::Timeout(id) = timer {
-            self.gone += u64::from(self.waiting.remove(&id));
-            return;
+            return self.give_up(cx, id);
         }
 
         self.arrived += 1;
@@ -68,5 +71,15 @@ impl Crowd {
         shapes.value("served", self.served);
         shapes.value("turned away", self.turned_away);
         shapes.value("gone", self.gone);
+    }
+
+    fn give_up(&mut self, cx: &Cx, id: u64) {
+        self.gone += u64::from(self.waiting.remove(&id));
+
+        // A server that has responded to anyone since this fan arrived is only slow.
+        if id > self.heard_at {
+            self.server = Some(next_server(cx, self.server.unwrap_or(FIRST_SERVER)));
+            self.heard_at = self.arrived;
+        }
     }
 }

@@ -138,18 +138,19 @@ impl Customer {
         }
     }
 
-    fn check_line(&self, cx: &mut Cx, Line { seat, outcome, .. }: Line) {
+    fn check_line(&self, cx: &mut Cx, Line { id, seat, outcome }: Line) {
         match outcome {
             Outcome::Paid(refunds) => {
                 let sale = u64::from(refunds) << u8::BITS | u64::from(seat);
-                cx.agree("a seat has one owner", sale, cx.id().0.into());
+                cx.agree("a seat is sold once", sale, id);
             }
             Outcome::Denied => {
                 let latest = self.lines.iter().rfind(|line| line.seat == seat);
-                let has_ticket = latest.is_some_and(|it| matches!(it.outcome, Outcome::Paid(_)));
+                let has_ticket =
+                    latest.is_some_and(|it| matches!(it.outcome, Outcome::Paid(_) | Outcome::Owned));
                 cx.always(!has_ticket, "a ticket can be refunded");
             }
-            Outcome::Taken | Outcome::Refunded | Outcome::Ignored => {}
+            Outcome::Taken | Outcome::Owned | Outcome::Refunded | Outcome::Ignored => {}
         }
     }
 

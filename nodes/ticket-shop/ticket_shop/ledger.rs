@@ -43,6 +43,8 @@ pub enum Outcome {
     Paid(u32),
     /// Somebody else has the seat.
     Taken,
+    /// An earlier order has bought the seat for this customer.
+    Owned,
     /// The customer has the money back.
     Refunded,
     /// The customer had no such ticket to give back.
@@ -53,22 +55,25 @@ pub enum Outcome {
 
 /// Carries out all entries in order. One that only looks has no line.
 pub(crate) fn lines(entries: &[Entry]) -> impl Iterator<Item = (&Entry, Option<Line>)> {
-    let mut owners = BTreeMap::new();
+    let mut sales = BTreeMap::<u8, &Entry>::new();
     let mut refunds = BTreeMap::new();
 
     entries.iter().map(move |entry| {
         let (Wish::Buy(seat) | Wish::Refund(seat)) = entry.wish else { return (entry, None) };
-        let owner = owners.get(&seat).copied();
+        let sale = sales.get(&seat);
+        let is_owner = sale.is_some_and(|sale| sale.customer == entry.customer);
         let refund_count = refunds.entry(seat).or_insert(0);
 
         let outcome = match entry.wish {
-            Wish::Buy(_) if owner.is_none_or(|owner| owner == entry.customer) => {
-                owners.insert(seat, entry.customer);
+            // A retry that the server didn't recognize is charged again.
+            Wish::Buy(_) if sale.is_none_or(|sale| sale.id == entry.id) => {
+                sales.insert(seat, entry);
                 Outcome::Paid(*refund_count)
             }
+            Wish::Buy(_) if is_owner => Outcome::Owned,
             Wish::Buy(_) => Outcome::Taken,
-            _ if owner == Some(entry.customer) => {
-                owners.remove(&seat);
+            _ if is_owner => {
+                sales.remove(&seat);
                 *refund_count += 1;
                 Outcome::Refunded
             }
@@ -99,6 +104,7 @@ impl fmt::Display for Outcome {
         f.write_str(match self {
             Self::Paid(_) => "paid",
             Self::Taken => "taken",
+            Self::Owned => "owned",
             Self::Refunded => "refunded",
             Self::Denied => "denied",
             Self::Ignored => "ignored",

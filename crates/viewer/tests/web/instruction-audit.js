@@ -6,6 +6,11 @@
 const CONTROLS_MAX = 3;
 /** A figure is with its sentence if this many pixels of its height are on screen. */
 const VISIBLE_MIN = 150;
+/**
+ * On a phone, the rest of a long paragraph can push the figure off the screen when its link is at a
+ * quarter or three quarters of the height. It may then be this many pixels, or two lines, away.
+ */
+const OFF_SCREEN_MAX = 56;
 /** Pressing an instruction brings this fraction of the figure, or of the screen, into view. */
 const REVEALED_MIN = 0.8;
 
@@ -37,6 +42,7 @@ async function until(isMet) {
   while (!isMet()) await frames(1);
 }
 
+/** For an element that is off the screen, this is its distance as a negative number. */
 function pixelsOnScreen(element) {
   const { top, bottom } = element.getBoundingClientRect();
   return element.checkVisibility() ? Math.min(bottom, innerHeight) - Math.max(top, 0) : 0;
@@ -121,15 +127,17 @@ export async function linksToFigures() {
     link.closest('details')?.setAttribute('open', '');
     const slots = all(`[data-slot-for="${link.dataset.shows}"]`);
     const carrier = slots.map(slot => slot.querySelector(':scope > .carrier')).find(Boolean);
-    const isShown = slot => all(':scope > *', slot).some(it => pixelsOnScreen(it) >= VISIBLE_MIN);
+    const shown = () =>
+      slots.flatMap(it => all(':scope > *', it)).filter(it => it.checkVisibility());
 
     // A figure beside the text must be there wherever the sentence is.
     const pin = link.closest('.pin');
     const isBeside = pin && getComputedStyle(pin).display === 'grid';
     let isAlone = false;
-    for (const fraction of isBeside ? [0.25, 0.75, 0.5] : [0.5]) {
+    for (const fraction of [0.25, 0.75, 0.5]) {
       await scrollTo(link, fraction);
-      isAlone ||= !slots.some(isShown);
+      const needed = isBeside || fraction === 0.5 ? VISIBLE_MIN : -OFF_SCREEN_MAX;
+      isAlone ||= !shown().some(figure => pixelsOnScreen(figure) >= needed);
     }
 
     if (isAlone) wrong.push(`${quoted(link)} is on screen without its figure`);

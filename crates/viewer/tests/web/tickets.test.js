@@ -4,9 +4,10 @@ import { after, test } from 'node:test';
 
 import { generateRun } from '../../web/rules/generate.js';
 import { trialScript } from '../../web/rules/runs.js';
-import { ALICE, BOB, REMEDY, tell } from '../../web/tickets/cast.js';
+import { ALICE, BOB, CROWD, REMEDY, tell } from '../../web/tickets/cast.js';
 import { filmScene } from '../../web/tickets/films.js';
-import { SCENES } from '../../web/tickets/scenes.js';
+import { SANDBOX, SCENES } from '../../web/tickets/scenes.js';
+import { snapshot } from '../../web/tickets/snapshot.js';
 import { send } from './rules/headless.js';
 
 const RUNS = 400;
@@ -62,6 +63,29 @@ test('the same runs harm somebody if the shop lacks the last of the rules of Raf
     if (findings.includes('ALWAYS-VIOLATED')) return;
   }
   assert.fail('no run found any harm');
+});
+
+/** How the sandbox ends after these moves. */
+async function sandboxAfter(...moves) {
+  const film = await filmScene(send, { ...SANDBOX, steps: [...moves, 'wait 900ms'].join('; ') });
+  assert.equal(film.finding, null);
+  return snapshot(film, film.header.end);
+}
+
+test('a customer who orders a seat twice pays for it once', async () => {
+  const order = tell(ALICE, 'buy 2 at n4');
+  const { customers } = await sandboxAfter(order, 'wait 5ms', order);
+  const outcomes = customers[ALICE].lines.map(({ outcome }) => outcome);
+
+  assert.deepEqual(outcomes, ['paid', 'owned']);
+});
+
+test('the crowd finds the new leader after a crash', async () => {
+  const arrival = tell(CROWD, 'arrive');
+  const crash = ['crash n4', 'wait 900ms', arrival];
+
+  assert.ok((await sandboxAfter(...crash)).crowd.served > 0);
+  assert.equal((await sandboxAfter(...crash, 'wait 900ms', arrival)).crowd.gone, 0);
 });
 
 test("no scene has a finding without the reader's move", async () => {

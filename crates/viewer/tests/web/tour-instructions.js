@@ -129,12 +129,15 @@ if (!chosen) describe('the check', () => {
   const steps = title => [/(?<=<a data-shows="[^"]+" title=")[^"]+/, title];
   const prose = text => ['<h2 id="sources">', `<p>${text}</p>$&`];
   const unpinned = '.pin-text { padding-top: 900px } .figure-slot { position: static !important }';
+  // The figure is then only in view while its link is in the upper half of the screen.
+  const pushedDown = 'p:has(+ .repeat) { padding-bottom: 200px }';
   const extraButtons = ['<div class="opening">', `$&${'<button>More</button>'.repeat(3)}`];
 
   const MISTAKES = [
     ['openingControls', DESKTOP, extraButtons, /opens with \d controls/],
     ['linksToFigures', DESKTOP, style(unpinned), /without its figure/],
     ['linksToFigures', PHONE, style('.repeat { display: none }'), /without its figure/],
+    ['linksToFigures', PHONE, style(pushedDown), /is on screen without/],
     ['linksToFigures', DESKTOP, steps('Start over'), /changes nothing/],
     ['linksToFigures', DESKTOP, steps('Click a server to = Dance'), /doesn't offer “Dance”/],
     ['plainInstructions', PHONE, prose('That is all. Now drag the leader.'), /near “Now drag/],

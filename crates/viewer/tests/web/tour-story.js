@@ -1,6 +1,6 @@
 /** Plays every scene of the front page's story, from disk. `cargo xtask tour --play` runs this. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
@@ -10,7 +10,7 @@ import { SCENES } from '../../web/tickets/scenes.js';
 import { browser } from './browser.js';
 import { firefox } from './firefox.js';
 import { CONTROL, STORY, StoryReader } from './story-reader.js';
-import { readAsset } from './tour-assets.js';
+import { TOUR, readAsset } from './tour-assets.js';
 import { find, savedBy, violations } from './tour-reader.js';
 
 const RULES = readAsset('rules');
@@ -18,7 +18,7 @@ const SANDBOX = 'your-shop';
 const WORDS_MAX = 40;
 const SIZES = { touch: [390, 844], keyboard: [1280, 800] };
 
-const SHARED_SEAT = { finds: 'a seat has one owner', '.seat.harm': ['2'] };
+const SHARED_SEAT = { finds: 'a seat is sold once', '.seat.harm': ['2'] };
 const ONE_OWNER = { '.receipt': ['Seat 2 30 €', 'Sold out'] };
 /** How each scene ends: the assertion that its run violates, if any, and texts in the drawing. */
 const ENDINGS = {
@@ -79,6 +79,8 @@ function misfits(story) {
 
   return parts.filter(part => isOutside(part) || isTiny(part)).map(part => part.className);
 }
+
+const isAtTop = selector => `Math.abs(${find(selector)}.getBoundingClientRect().top) < 100`;
 
 let page;
 let folder;
@@ -168,7 +170,7 @@ describe('the story', () => {
       await inspect(reader, { texts: new Set(), pictured });
       assert.deepEqual(await violations(page), []);
       await reader.use('On to the map');
-      await page.until(`Math.abs(${find('#the-map')}.getBoundingClientRect().top) < 100`);
+      await page.until(isAtTop('#the-map'));
     });
   }
 
@@ -195,6 +197,20 @@ describe('the story', () => {
         assert.deepEqual(await reader.textsOf('.next'), ['Skip'], answer);
         assert.deepEqual(await page.run(`(${misfits})(${STORY})`), [], answer);
       }
+    }
+  });
+
+  it('tries a majority on more servers, and says so', async () => {
+    const reader = await readerWith('keyboard');
+    await reader.open('#take-a-vote');
+
+    for (const [answer, count, words] of [
+      ['votes == 2', 4, /^✗ Four servers.* both sold/],
+      ['votes >= servers - 1', 5, /^✗ Five servers.* Three agree/],
+    ]) {
+      await reader.write(answer);
+      assert.match(await reader.outcome(), words);
+      assert.equal((await reader.textsOf('.server')).length, count);
     }
   });
 
@@ -252,22 +268,65 @@ describe('the story', () => {
     assert.deepEqual(await reader.textsOf('.letter, .outcome'), ['copy 1', 'ticket', '']);
   });
 
-  it('resumes after the last scene that was done, with the map a click away', async () => {
+  it('resumes at the first new scene, with the map and the start a click away', async () => {
     const reader = await readerWith('touch');
-    await reader.open('#two-clocks');
+    await reader.open('#a-crowd');
     await reader.use();
     await reader.outcome();
+    await reader.open(`#${SANDBOX}`);
+    await reader.open();
+    assert.equal(await reader.scene(), 'one-ticket');
 
-    for (const anchor of ['the-map', 'find-your-symptom']) {
+    await reader.use();
+    await reader.next();
+    await reader.use('Skip');
+    await page.until(`${STORY}.dataset.scene === 'try-again'`);
+
+    for (const [anchor, hasArrived] of [
+      ['the-map', isAtTop('#the-map')],
+      ['find-your-symptom', isAtTop('#find-your-symptom')],
+      ['one-ticket', `${STORY}.dataset.scene === 'one-ticket'`],
+    ]) {
       await reader.open();
-      assert.equal(await reader.scene(), 'count-instead');
+      assert.equal(await reader.scene(), 'try-again');
 
       const { x, y } = await page.run(
         `${find(`.entrances [href="#${anchor}"]`)}.getClientRects()[0].toJSON()`,
       );
       await page.click(x + 8, y + 8);
-      await page.until(`Math.abs(${find(`#${anchor}`)}.getBoundingClientRect().top) < 100`);
+      await page.until(hasArrived);
     }
+  });
+
+  it('keeps the anchors of the sections that it replaced', async () => {
+    await readerWith('touch');
+    for (const [address, target] of [
+      ['index.html#six-ideas', '#the-map'],
+      ['index.html#three-ways-in', '#the-map'],
+      ['index.html#not-sure-what-to-read', '#the-map'],
+      ['big-picture.html#where-to-go-next', '.next-problem'],
+    ]) {
+      await page.leave();
+      await page.open(new URL(address, TOUR).href);
+      await page.until(isAtTop(target));
+    }
+  });
+
+  it('can try again if the nodes fail to load', async () => {
+    const reader = await readerWith('touch');
+    const copy = join(folder, 'tour');
+    const [nodes, hidden] = [join(copy, 'assets/nodes.js'), join(folder, 'nodes.js')];
+    cpSync(TOUR, copy, { recursive: true });
+    renameSync(nodes, hidden);
+
+    await page.open(pathToFileURL(join(copy, 'index.html')).href);
+    assert.match(await reader.outcome(), /lacks assets\/nodes\.js/);
+    page.problems.splice(0);
+
+    renameSync(hidden, nodes);
+    await reader.use('Again');
+    await reader.use();
+    assert.match(await reader.outcome(), /One message there/);
   });
 
   it('plays in a page that was saved as one file', async () => {

@@ -1,7 +1,7 @@
 /** The participants and the remedies of nodes/ticket-shop. */
 
-export const [ALICE, BOB, CROWD, PARIS, TOKYO, LIMA] = [0, 1, 2, 3, 4, 5];
-export const NAMES = ['Alice', 'Bob', 'Crowd', 'Paris', 'Tokyo', 'Lima'];
+export const [ALICE, BOB, CROWD, PARIS, TOKYO, LIMA, QUITO, DELHI] = [0, 1, 2, 3, 4, 5, 6, 7];
+export const NAMES = ['Alice', 'Bob', 'Crowd', 'Paris', 'Tokyo', 'Lima', 'Quito', 'Delhi'];
 
 /** The values of the node's parameter `remedies`. Each one includes those before it. */
 export const REMEDY = {

@@ -49,6 +49,7 @@ function receiptLines({ lines }, isShared) {
     if (outcome === 'ignored') return [line('No ticket', '', true)];
     if (outcome === 'denied') return [line('Refund denied', '', true)];
     if (outcome === 'refunded') return [line('Refund', `−${PRICE} €`)];
+    if (outcome === 'owned') return [line('Already yours', '')];
     return [outcome === 'taken' ? line('Sold out', '') : paid];
   });
 }

@@ -4,6 +4,11 @@ import { MIDDLE, endsOf, lineBetween } from './layout.js';
 import { part } from './parts.js';
 import { timeOfDay } from './snapshot.js';
 
+/** For each number of servers, how many entries fit into one of them. */
+const ROWS_MAX = [4, 4, 3, 1, 1];
+/** @type {Record<string, string>} */
+const UNSOLD = { taken: 'sold out', owned: 'has it' };
+
 /** @type {(state: Snapshot, boxes: Footprint[], look: ShopLook) => DrawnPart[]} */
 export function serverParts(state, boxes, look) {
   const links = linksOf(state.servers.length).map(pair => link(state, boxes, pair));
@@ -40,7 +45,7 @@ function card(shop, server, box, look) {
   const state = isDown ? 'down' : role === 'follower' ? '' : role;
   const clock = isDown ? '' : clockOf(server, remedies, look);
 
-  const rowsMax = servers.length > 2 ? 3 : 4;
+  const rowsMax = ROWS_MAX[servers.length - 1];
   const rows = entries.map((entry, index) => {
     const repeats = entries.slice(0, index).filter(({ id }) => id === entry.id).length;
     return row(shop, entry, repeats, look);
@@ -76,7 +81,7 @@ function row({ remedies, servers }, entry, repeats, look) {
     outcome === 'paid' || copies.some(copy => copy.isConfirmed && copy.outcome === 'paid');
   const isHarm = outcome === 'denied' || (isSold && (repeats > 0 || outcome === 'taken'));
 
-  const what = isSold ? `seat ${seat}` : outcome === 'taken' ? 'sold out' : 'refund';
+  const what = isSold ? `seat ${seat}` : (UNSOLD[outcome] ?? 'refund');
   const words = outcome ? `${NAMES[node]}: ${what}` : `${NAMES[node]} leads`;
   const number = numberOf(entry, remedies, look);
 

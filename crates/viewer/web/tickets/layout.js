@@ -1,5 +1,5 @@
 /** Where everything is in the story's drawing, which is 366 units wide and 440 high. */
-import { ALICE, BOB, CROWD, LIMA, PARIS, TOKYO } from './cast.js';
+import { ALICE, BOB, CROWD, DELHI, LIMA, PARIS, QUITO, TOKYO } from './cast.js';
 
 export const MIDDLE = 183;
 export const RECEIPT_TOP = 364;
@@ -17,6 +17,24 @@ const SERVERS = [
     h: 80,
     scale: 1,
     centres: { [PARIS]: [61, 200], [TOKYO]: [305, 200], [LIMA]: [MIDDLE, 60] },
+  },
+  {
+    w: 104,
+    h: 52,
+    scale: 1,
+    centres: { [PARIS]: [54, 220], [TOKYO]: [312, 220], [LIMA]: [312, 84], [QUITO]: [54, 84] },
+  },
+  {
+    w: 104,
+    h: 52,
+    scale: 1,
+    centres: {
+      [PARIS]: [72, 226],
+      [TOKYO]: [294, 226],
+      [LIMA]: [MIDDLE, 30],
+      [QUITO]: [54, 112],
+      [DELHI]: [312, 112],
+    },
   },
 ];
 
@@ -41,7 +59,8 @@ export function layoutOf(serverCount, hasBob) {
  */
 export function endsOf(boxes, from, to) {
   const [lower, upper] = [Math.min(from, to), Math.max(from, to)];
-  if (upper !== LIMA || lower < PARIS) {
+  const isTriangle = boxes.length === LIMA + 1;
+  if (!isTriangle || upper !== LIMA || lower < PARIS) {
     return [edge(boxes[from], boxes[to]), edge(boxes[to], boxes[from])];
   }
 

@@ -3,7 +3,13 @@ import { body, cuts, eventAt, isGone, progress, status } from '../stage/film.js'
 import { CROWD, NAMES, PARIS, REMEDY } from './cast.js';
 
 /** @type {Record<string, string>} */
-const RESPONSES = { Paid: 'ticket', Taken: 'sold out', Refunded: '30 € back', Denied: 'denied' };
+const RESPONSES = {
+  Paid: 'ticket',
+  Taken: 'sold out',
+  Owned: 'already yours',
+  Refunded: '30 € back',
+  Denied: 'denied',
+};
 /** @type {Record<string, string>} */
 const ORDERS = { Buy: 'buy', Refund: 'refund' };
 

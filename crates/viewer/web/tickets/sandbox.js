@@ -20,7 +20,7 @@ const LOOK = { ...SANDBOX, hasCrowd: true };
  * @type {Record<string, Coordinates & { to?: (leader: Footprint) => Coordinates }>}
  */
 const LABELS = {
-  'Lamport clock': { x: 58, y: 12, to: () => ({ x: 152, y: 12 }) },
+  'Lamport clock': { x: 58, y: 12 },
   Log: { x: 292, y: 34, to: () => ({ x: 236, y: 50 }) },
   Term: { x: 338, y: 108, to: () => ({ x: 338, y: 142 }) },
   Leader: { x: 183, y: 132, to: leader => edge(leader, { x: 183, y: 132 }) },

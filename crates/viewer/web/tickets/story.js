@@ -29,6 +29,8 @@ export function enableStory() {
 
 /** A scene is stored like a figure with one task. @param {SceneText} scene */
 const progressOf = ({ id }) => new DoneTasks(`story/${id}`);
+/** @param {SceneText} scene */
+const skipOf = ({ id }) => new DoneTasks(`story/${id}/skipped`);
 
 class Story {
   picture = new Picture();
@@ -44,7 +46,7 @@ class Story {
   #back = h('a', null, 'Back');
   #again = h('button', { type: 'button', onclick: () => this.#open(this.#index, true) }, 'Again');
   #assistance = h('span');
-  #next = h('a', { className: 'next' });
+  #next = h('a', { className: 'next', onclick: () => this.#leave() });
 
   /** @param {SceneText[]} scenes */
   constructor(scenes) {
@@ -61,10 +63,10 @@ class Story {
     Object.assign(this.element, { picture: this.picture });
   }
 
-  /** Opens the scene in the address, or else the one after the last that the reader has done. */
+  /** Opens the scene in the address, or else the first that is neither finished nor skipped. */
   start() {
-    const lastDone = this.scenes.findLastIndex(scene => progressOf(scene).has());
-    const resumed = Math.min(lastDone + 1, this.scenes.length - 1);
+    const firstNew = this.scenes.findIndex(it => !progressOf(it).has() && !skipOf(it).has());
+    const resumed = firstNew < 0 ? this.scenes.length - 1 : firstNew;
     const linked = () => this.scenes.findIndex(({ id }) => `#${id}` === location.hash);
 
     this.#open(linked() < 0 ? resumed : linked(), false);
@@ -124,7 +126,7 @@ class Story {
       offer: (...controls) => fill(this.#work, controls),
       assist: control => fill(this.#assistance, control),
       say: (tone, ...words) => this.#say(tone, ...words),
-      fail: error => this.#say('harm', refusal(error)),
+      fail: error => this.#fail(error),
       restart: () => this.#open(this.#index, true),
       // The control that had the focus is gone.
       begin: () => this.#title.focus({ preventScroll: true }),
@@ -142,6 +144,17 @@ class Story {
     const isLetDown = state?.customers.some(({ hasGivenUp }) => hasGivenUp);
     this.#say(film?.finding || isLetDown ? 'harm' : 'result', text.outcome);
     if (this.element.contains(document.activeElement)) this.#next.focus({ preventScroll: true });
+  }
+
+  /** @param {unknown} error */
+  #fail(error) {
+    this.#say('harm', refusal(error));
+    this.#again.hidden = false;
+  }
+
+  #leave() {
+    const scene = this.scenes[this.#index];
+    if (!progressOf(scene).has()) skipOf(scene).add();
   }
 
   /** @param {boolean} isDone */

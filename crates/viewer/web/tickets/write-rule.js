@@ -3,7 +3,7 @@ import { h } from '../dom.js';
 import { saveAnswer, saveDraft, savedDraft } from '../rules/answers.js';
 import { Attack } from '../rules/attack.js';
 import { Editor } from '../rules/editor.js';
-import { parseRun } from '../rules/runs.js';
+import { parseRun, settingOf } from '../rules/runs.js';
 import { asset } from '../site/assets.js';
 import { complaint } from '../stage/film.js';
 import { marked } from '../stage/questions.js';
@@ -17,6 +17,8 @@ const NOTE_PLACES = [
   { x: 76, y: 212 },
   { x: MIDDLE, y: 30 },
   { x: MIDDLE, y: 146 },
+  { x: MIDDLE, y: 30 },
+  { x: 56, y: 34 },
 ];
 
 /** @type {(stage: SceneStage, plan: RulePlan) => Promise<void>} */
@@ -117,7 +119,10 @@ class RuleForm {
     const { decision } = loss;
 
     const film = await this.#start(loss.run, answer, signal);
-    stage.say('hint', 'One run breaks it. Watch.');
+    // A run with a scene of its own differs from the shop that the task describes.
+    const scene = settingOf(rule, loss.run, 'scene');
+    const lead = scene === rule.scene ? '' : `${scene} `;
+    stage.say('hint', lead, 'One run breaks it. Watch.');
     if (decision) {
       if (!(await picture.playTo(decision.at))) return;
       picture.offer(...decisionNote(picture, rule, decision));
@@ -127,7 +132,7 @@ class RuleForm {
 
     // After a panic, the run goes on with the node's own line, which isn't the reader's doing.
     const isOver = Boolean(decision?.panic) || (await picture.playTo(film.header.end));
-    if (isOver && !signal.aborted) stage.say('harm', '✗ ', harmOf(film, loss));
+    if (isOver && !signal.aborted) stage.say('harm', '✗ ', lead, harmOf(film, loss));
   }
 
   /** @param {RuleRun} run @param {string} answer @param {AbortSignal} signal */
