@@ -19,7 +19,7 @@ const WORDS_MAX = 40;
 const SIZES = { touch: [390, 844], keyboard: [1280, 800] };
 
 const SHARED_SEAT = { finds: 'a seat is sold once', '.seat.harm': ['2'] };
-const ONE_OWNER = { '.receipt': ['Seat 2 30 €', 'Sold out'] };
+const ONE_OWNER = { '.receipt': ['Seat 2 30 €', 'Seat 2 sold out'] };
 /** How each scene ends: the assertion that its run violates, if any, and texts in the drawing. */
 const ENDINGS = {
   'one-ticket': { '.receipt': ['Seat 2 30 €'] },
@@ -39,7 +39,7 @@ const ENDINGS = {
   'number-the-leaders': {
     '.entry.harm': [],
     '.leader .name': ['Tokyo'],
-    '.receipt': ['Sold out', 'Seat 2 30 €'],
+    '.receipt': ['Seat 2 sold out', 'Seat 2 30 €'],
   },
   'a-gap': SHARED_SEAT,
   'number-the-sales': ONE_OWNER,
@@ -227,6 +227,25 @@ describe('the story', () => {
     assert.match(await reader.outcome(), /majority/);
   });
 
+  it('offers the line with its missing borrow', async () => {
+    const reader = await readerWith('keyboard');
+    await reader.open('#pay-once');
+    await reader.write('seen.contains(id)');
+    await reader.use('seen.contains(&id)');
+    assert.match(await reader.outcome(), /pays once/);
+  });
+
+  it('shows the two majorities that overlap, and no Bob before his scene', async () => {
+    const reader = await readerWith('keyboard');
+    await reader.open('#vote-carefully');
+    assert.deepEqual(await reader.textsOf('.majority'), ['have the sale', 'will vote']);
+    assert.deepEqual(await reader.textsOf('.entry'), ['1 Alice: seat 2', '1 Alice: seat 2']);
+
+    await reader.open('#count-instead');
+    await reader.write('theirs');
+    assert.deepEqual(await reader.textsOf('.bob'), []);
+  });
+
   it('keeps the seat safe in the sandbox, whose labels lead to lessons', async () => {
     const reader = await readerWith('touch');
     const move = async name => {
@@ -238,9 +257,12 @@ describe('the story', () => {
     };
     await reader.open(`#${SANDBOX}`);
 
-    for (const name of ['Alice buys seat 2', 'Crash Paris', 'Bob buys seat 2']) await move(name);
+    for (const name of ['Alice buys seat 2', 'Crash Paris']) await move(name);
+    assert.deepEqual(await reader.textsOf('.outcome'), ['']);
+    await move('Bob buys seat 2');
     await checkEnding(reader, {
-      '.receipt': ['Seat 2 30 €', 'Seat 4 30 € Sold out'],
+      '.outcome': ["You can't: the log allows one sale."],
+      '.receipt': ['Seat 2 30 €', 'Seat 4 30 € Seat 2 sold out'],
       '.down .name': ['Paris'],
     });
 
@@ -249,7 +271,7 @@ describe('the story', () => {
     await checkEnding(reader, { '.thought': ['waiting…'] });
     for (const name of ['Repair Tokyo–Lima', 'Restart Paris', 'Bob buys seat 2']) await move(name);
     await checkEnding(reader, {
-      '.receipt': ['Seat 2 30 € Refund −30 €', 'Seat 4 30 € Sold out Seat 2 30 €'],
+      '.receipt': ['Seat 2 30 € Refund −30 €', 'Seat 4 30 € Seat 2 sold out Seat 2 30 €'],
     });
 
     await page.follow(() => reader.use('Majority'));

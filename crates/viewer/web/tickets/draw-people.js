@@ -50,7 +50,7 @@ function receiptLines({ lines }, isShared) {
     if (outcome === 'denied') return [line('Refund denied', '', true)];
     if (outcome === 'refunded') return [line('Refund', `−${PRICE} €`)];
     if (outcome === 'owned') return [line('Already yours', '')];
-    return [outcome === 'taken' ? line('Sold out', '') : paid];
+    return [outcome === 'taken' ? line(`Seat ${seat} sold out`, '') : paid];
   });
 }
 
@@ -124,7 +124,7 @@ function crowd({ served, turnedAway, gone }, { x, y }) {
     part(
       'tally',
       null,
-      served > 0 && part('served', null, `${served} served`),
+      served > 0 && part('served', null, `${served} saw the map`),
       turnedAway > 0 && part('away', null, `${turnedAway} told “busy”`),
       gone > 0 && part(['left', 'harm'], null, `${gone} gave up`),
     ),

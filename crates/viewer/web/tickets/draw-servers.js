@@ -1,5 +1,5 @@
 /** Draws the shop: its servers with their ledgers and queues, and the links between them. */
-import { CROWD, NAMES, PARIS, REMEDY } from './cast.js';
+import { CROWD, LIMA, NAMES, PARIS, REMEDY } from './cast.js';
 import { MIDDLE, endsOf, lineBetween } from './layout.js';
 import { part } from './parts.js';
 import { timeOfDay } from './snapshot.js';
@@ -14,8 +14,22 @@ export function serverParts(state, boxes, look) {
   const links = linksOf(state.servers.length).map(pair => link(state, boxes, pair));
   const cards = state.servers.map(server => card(state, server, boxes[server.node], look));
   const leaders = state.servers.filter(server => look.hasCrowd && server.role === 'leader');
+  const queues = leaders.map(server => queue(state, server, boxes[server.node]));
 
-  return [...links, ...cards, ...leaders.map(server => queue(state, server, boxes[server.node]))];
+  return [...majorities(state, look), ...links, ...cards, ...queues];
+}
+
+/**
+ * The two majorities that share Tokyo, for as long as Lima lacks the sale.
+ * @type {(state: Snapshot, look: ShopLook) => DrawnPart[]}
+ */
+function majorities({ servers }, { showsOverlap }) {
+  if (!showsOverlap || servers[LIMA - PARIS].entries.length > 0) return [];
+
+  return [
+    part(['majority', 'holders'], { key: 1, x: MIDDLE, y: 204, w: 372, h: 132 }, 'have the sale'),
+    part(['majority', 'voters'], { key: 2, x: 246, y: 124, w: 249, h: 252 }, 'will vote'),
+  ];
 }
 
 /** Every pair of servers. @type {(count: number) => [number, number][]} */
@@ -82,7 +96,7 @@ function row({ remedies, servers }, entry, repeats, look) {
   const isHarm = outcome === 'denied' || (isSold && (repeats > 0 || outcome === 'taken'));
 
   const what = isSold ? `seat ${seat}` : (UNSOLD[outcome] ?? 'refund');
-  const words = outcome ? `${NAMES[node]}: ${what}` : `${NAMES[node]} leads`;
+  const words = outcome ? `${NAMES[node]}: ${what}` : '(blank)';
   const number = numberOf(entry, remedies, look);
 
   return part(

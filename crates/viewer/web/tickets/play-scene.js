@@ -21,7 +21,9 @@ export async function playScene(stage, plan) {
       stage.offer();
       void playToEnd();
     };
-    picture.show(failure, failure.header.end, plan.failure);
+    // By the end of the failure, the overlap has been erased.
+    if (plan.showsOverlap) picture.show(film, film.begin, plan);
+    else picture.show(failure, failure.header.end, plan.failure);
     stage.offer(h('button', { type: 'button', className: 'primary', onclick }, text.action));
     return;
   }

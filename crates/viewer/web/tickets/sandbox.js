@@ -1,6 +1,6 @@
 /** The last scene: the reader makes any moves, and each part of the drawing links to its lesson. */
 import { h, set } from '../dom.js';
-import { ALICE, BOB, CROWD, MS, NAMES, PARIS, TOKYO, nodeId, tell } from './cast.js';
+import { ALICE, BOB, CROWD, LIMA, MS, NAMES, PARIS, TOKYO, nodeId, tell } from './cast.js';
 import { cover, placed } from './controls.js';
 import { isCut, linksOf } from './draw-servers.js';
 import { filmScene } from './films.js';
@@ -16,17 +16,23 @@ const LOOK = { ...SANDBOX, hasCrowd: true };
 
 /**
  * Each lesson's link, by its text: its centre, and the part that it points to. The leader can be
- * any server.
- * @type {Record<string, Coordinates & { to?: (leader: Footprint) => Coordinates }>}
+ * any server, and some links move to make room for Lima's queue.
+ * @type {Record<string, Coordinates & {
+ *   to?: (leader: Footprint, centre: Coordinates) => Coordinates, nearLima?: Coordinates }>}
  */
 const LABELS = {
   'Lamport clock': { x: 58, y: 12 },
   Log: { x: 292, y: 34, to: () => ({ x: 236, y: 50 }) },
   Term: { x: 338, y: 108, to: () => ({ x: 338, y: 142 }) },
-  Leader: { x: 183, y: 132, to: leader => edge(leader, { x: 183, y: 132 }) },
+  Leader: { x: 183, y: 132, to: edge, nearLima: { x: 62, y: 56 } },
   Majority: { x: 183, y: 166 },
   Copy: { x: 183, y: 232 },
-  Queue: { x: 183, y: 274, to: ({ x, y, h: height }) => ({ x, y: y + height / 2 + 15 }) },
+  Queue: {
+    x: 183,
+    y: 274,
+    to: ({ x, y, h: height }) => ({ x, y: y + height / 2 + 15 }),
+    nearLima: { x: 202, y: 116 },
+  },
   Retry: { x: 26, y: 280 },
   'Request ID': { x: 322, y: 278 },
 };
@@ -47,17 +53,20 @@ export async function openSandbox(stage) {
     return { toy, button: cover(picture.boxOf(toy.cue), { className, onclick }) };
   });
   const labels = text.links.map(link => {
-    const { to, ...centre } = LABELS[link.textContent ?? ''];
-    return { link: placed(link, centre), centre, to, line: h('div', { className: 'pointer' }) };
+    const { to, nearLima, ...usual } = LABELS[link.textContent ?? ''];
+    return { link, usual, nearLima, to, line: h('div', { className: 'pointer' }) };
   });
 
   picture.onDraw = state => {
     for (const { toy, button } of toys) set(button, 'title', toy.describe(state).label);
 
     const leader = state.servers.findLast(({ role }) => role === 'leader');
-    for (const { centre, to, line } of labels) {
-      line.hidden = !leader || !to;
-      if (leader && to) placed(line, lineBetween(centre, to(picture.boxOf({ node: leader.node }))));
+    const box = leader && picture.boxOf({ node: leader.node });
+    for (const { link, usual, nearLima, to, line } of labels) {
+      const centre = (leader?.node === LIMA && nearLima) || usual;
+      placed(link, centre);
+      line.hidden = !box || !to;
+      if (box && to) placed(line, lineBetween(centre, to(box, centre)));
     }
   };
   picture.show(first, first.header.end, LOOK);
@@ -94,8 +103,16 @@ class Run {
     if (signal.aborted) return;
 
     picture.show(film, film.header.moved ?? 0, LOOK);
-    await picture.playTo(film.header.end);
+    if ((await picture.playTo(film.header.end)) && hasTriedTwice(picture.state)) {
+      this.stage.say('result', this.stage.text.outcome);
+    }
   }
+}
+
+/** Whether the shop has turned down an order for a seat that was sold. @param {Snapshot} [state] */
+function hasTriedTwice(state) {
+  const lines = state?.customers.flatMap(customer => customer.lines) ?? [];
+  return lines.some(({ outcome }) => outcome === 'taken' || outcome === 'owned');
 }
 
 /** @returns {Toy[]} */

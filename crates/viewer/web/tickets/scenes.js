@@ -135,6 +135,7 @@ export const SCENES = {
   'too-soon': staleLeader,
   'vote-carefully': remedy(staleLeader, REMEDY.carefulVotes, {
     setup: `wait 30ms; ${staleLeader.lead}`,
+    showsOverlap: true,
     lead: 'wait 5ms',
     steps: `${CRASH_BEFORE_REPAIR}; expire Election of n5; wait 100ms; ${buys(BOB, TOKYO)};
       wait 130ms`,

@@ -12,6 +12,8 @@ interface Cue {
 interface ShopLook {
   speed?: number;
   hidesClocks?: boolean;
+  /** Outlines the servers that have the sale, and those that vote. */
+  showsOverlap?: boolean;
   hasBob?: boolean;
   hasHall?: boolean;
   hasCrowd?: boolean;

@@ -93,13 +93,28 @@ class RuleForm {
     const { rule, stage } = this;
     const verdict = await new Attack(stage.send, rule, answer, signal).verdict();
     signal.throwIfAborted();
-    if (verdict.kind === 'rejected') {
-      const lead = verdict.error.kind === 'invalid' ? 'Not valid Rust:' : 'Not supported here:';
-      return stage.say('harm', lead, ' ', marked(verdict.error.message));
-    }
 
+    if (verdict.kind === 'rejected') return this.#showError(answer, verdict.error);
     if (verdict.kind === 'survived') return this.#showWin(answer, verdict.runs, signal);
     return this.#showLoss(answer, verdict, signal);
+  }
+
+  /** @param {string} answer @param {RuleError} error */
+  #showError(answer, error) {
+    const corrected = withBorrow(answer, error);
+    if (!corrected) {
+      const lead = error.kind === 'invalid' ? 'Not valid Rust:' : 'Not supported here:';
+      return this.stage.say('harm', lead, ' ', marked(error.message));
+    }
+
+    const onclick = () => {
+      this.editor.text = corrected;
+      this.#edited();
+      this.stage.begin();
+      void this.#run();
+    };
+    const button = h('button', { type: 'button', className: 'token', onclick }, corrected);
+    this.stage.say('harm', marked('Rust needs a `&`. Try'), ' ', button);
   }
 
   /** @param {string} answer @param {number} runs @param {AbortSignal} signal */
@@ -158,6 +173,15 @@ class RuleForm {
     this.help.textContent = 'Fill in an answer';
     this.stage.say('hint', marked(this.rule.hint));
   }
+}
+
+/**
+ * The answer with a `&` before the name that lacks one, if that is the error.
+ * @type {(answer: string, error: RuleError) => string | undefined}
+ */
+function withBorrow(answer, { message, place: [start, end] }) {
+  const lacksBorrow = message.includes('borrow it with') && /^\w+$/.test(answer.slice(start, end));
+  return lacksBorrow ? `${answer.slice(0, start)}&${answer.slice(start)}` : undefined;
 }
 
 /** @type {(film: Film, loss: RuleLoss) => string} */

@@ -103,9 +103,13 @@ function controlOf(target) {
   return target.closest('label') ?? target.closest(CONTROLS) ?? undefined;
 }
 
-/** A control stays the same one if only a number on it changes. @param {Element} control */
+/**
+ * A control stays the same one if only a number on it changes, but not if it leads elsewhere.
+ * @param {Element} control
+ */
 function nameOf(control) {
-  return (control.ariaLabel ?? control.textContent ?? '').replace(/\d+/g, '');
+  const label = (control.ariaLabel ?? control.textContent ?? '').replace(/\d+/g, '');
+  return label + (control.getAttribute('href') ?? '');
 }
 
 /** @param {Event} event */
