@@ -30,7 +30,11 @@ pub(crate) fn compare(
 
     let changes = digest.and(changes)?;
     let sentence = match (changes.is_empty(), system.image_ids().is_empty()) {
-        (false, _) => format!("this is not the saved run. What changed: {}", listed(&changes)),
+        (false, false) => format!("this is not the saved run. What changed: {}", listed(&changes)),
+        (false, true) => {
+            let changes = listed(&changes);
+            format!("this is not the saved run. What changed: {changes}, and perhaps your code")
+        }
         (true, true) => "this is not the saved run, so your code or an installed program changed".into(),
         (true, false) => "this is not the saved run. The images are the same, so check the Compose file, its variables and mounted files, and any host programs".into(),
     };
