@@ -97,6 +97,24 @@ if (!chosen) describe('a shared figure', () => {
     assert.deepEqual(await shown(), ['used', 'elections']);
   });
 
+  for (const [text, name] of [
+    ['Send a write', 'raft-copies'],
+    ['Isolate S1 and write to it', 'raft-commit'],
+  ]) {
+    it(`keeps “${text}” in place while its figure loads`, async () => {
+      const TOP = 630;
+      const links = "[...document.querySelectorAll('.instruction')]";
+      const top = `${links}.find(it => it.textContent === '${text}').getBoundingClientRect().top`;
+      await open(raft, PHONE);
+
+      await page.run(`scrollBy(0, ${top} - ${TOP})`);
+      await page.until(`${figure(name)}?.querySelector('.screen').picture`);
+      await page.settle();
+      const shift = (await page.run(top)) - TOP;
+      assert.ok(Math.abs(shift) < 3, `it has moved by ${shift}`);
+    });
+  }
+
   for (const size of [DESKTOP, PHONE]) {
     it(`leaves a linked heading at the top at ${size.join('x')}`, async () => {
       await open(new URL('#elections', raft), size);

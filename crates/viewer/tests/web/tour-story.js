@@ -320,6 +320,17 @@ describe('the story', () => {
     }
   });
 
+  it('skips one scene after a double tap', async () => {
+    const reader = await readerWith('touch');
+    await reader.open('#silence');
+    const { x, y } = await page.run(`${find('.tickets .next')}.getBoundingClientRect().toJSON()`);
+
+    const hasSkipped = () => page.until(`${STORY}.dataset.scene === 'try-again'`);
+    await page.doubleClick(x + 20, y + 20, hasSkipped);
+    await page.settle();
+    assert.equal(await page.run('location.hash'), '#try-again');
+  });
+
   it('keeps the anchors of the sections that it replaced', async () => {
     await readerWith('touch');
     for (const [address, target] of [

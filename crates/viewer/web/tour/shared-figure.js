@@ -28,6 +28,7 @@ export class SharedFigure {
       slot.addEventListener('click', () => this.#moveTo(slot));
     }
 
+    holdLinksInPlace(this.carrier, links);
     this.#follow();
     const resizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()));
     resizes.observe(this.carrier);
@@ -99,6 +100,39 @@ export class SharedFigure {
       const isFree = slot === this.#current || isAhead;
       if (isFree && height > 0) slot.style.setProperty('--height', `${height}px`);
     }
+  }
+}
+
+/**
+ * A figure changes its height as it loads. The browser holds the top of the screen still, so a link
+ * below the figure would slip from under the reader's finger. Once the figure is in use, its own
+ * controls matter more.
+ * @param {HTMLElement} carrier @param {HTMLElement[]} links
+ */
+function holdLinksInPlace(carrier, links) {
+  /** @param {Element} element */
+  const topOf = element => element.getBoundingClientRect().top;
+  /** @type {{ link: HTMLElement, top: number } | undefined} */
+  let held;
+
+  const remember = () => {
+    const target = document.querySelector(':target');
+    const isHeldAbove = scrollY === 0 || (target && isOnScreen(target));
+    const link = links.find(it => isOnScreen(it) && topOf(it) > topOf(carrier));
+    held = link && !isHeldAbove ? { link, top: topOf(link) } : undefined;
+  };
+  const resizes = new ResizeObserver(() => {
+    if (held) scrollBy(0, topOf(held.link) - held.top);
+  });
+  const release = () => {
+    removeEventListener('scroll', remember);
+    resizes.disconnect();
+  };
+
+  addEventListener('scroll', remember);
+  resizes.observe(carrier);
+  for (const control of [carrier, ...links]) {
+    for (const type of ['click', 'focusin']) control.addEventListener(type, release);
   }
 }
 
