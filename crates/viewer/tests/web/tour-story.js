@@ -80,7 +80,8 @@ function misfits(story) {
   return parts.filter(part => isOutside(part) || isTiny(part)).map(part => part.className);
 }
 
-const isAtTop = selector => `Math.abs(${find(selector)}.getBoundingClientRect().top) < 100`;
+const isAtTop = (selector, within = 100) =>
+  `Math.abs(${find(selector)}.getBoundingClientRect().top) < ${within}`;
 
 let page;
 let folder;
@@ -341,7 +342,8 @@ describe('the story', () => {
     ]) {
       await page.leave();
       await page.open(new URL(address, TOUR).href);
-      await page.until(isAtTop(target));
+      // A page may end before its target reaches the top.
+      await page.until(isAtTop(target, 200));
     }
   });
 

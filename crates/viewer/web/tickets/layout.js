@@ -19,21 +19,21 @@ const SERVERS = [
     centres: { [PARIS]: [61, 200], [TOKYO]: [305, 200], [LIMA]: [MIDDLE, 60] },
   },
   {
-    w: 104,
+    w: 118,
     h: 52,
     scale: 1,
-    centres: { [PARIS]: [54, 220], [TOKYO]: [312, 220], [LIMA]: [312, 84], [QUITO]: [54, 84] },
+    centres: { [PARIS]: [61, 220], [TOKYO]: [305, 220], [LIMA]: [305, 84], [QUITO]: [61, 84] },
   },
   {
-    w: 104,
+    w: 118,
     h: 52,
     scale: 1,
     centres: {
       [PARIS]: [72, 226],
       [TOKYO]: [294, 226],
       [LIMA]: [MIDDLE, 30],
-      [QUITO]: [54, 112],
-      [DELHI]: [312, 112],
+      [QUITO]: [61, 112],
+      [DELHI]: [305, 112],
     },
   },
 ];
