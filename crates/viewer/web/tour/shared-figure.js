@@ -114,15 +114,25 @@ function holdLinksInPlace(carrier, links) {
   const topOf = element => element.getBoundingClientRect().top;
   /** @type {{ link: HTMLElement, top: number } | undefined} */
   let held;
+  let height = carrier.offsetHeight;
 
   const remember = () => {
+    // The link has already moved, and the observer is about to put it back.
+    if (carrier.offsetHeight !== height) return;
+
     const target = document.querySelector(':target');
     const isHeldAbove = scrollY === 0 || (target && isOnScreen(target));
     const link = links.find(it => isOnScreen(it) && topOf(it) > topOf(carrier));
     held = link && !isHeldAbove ? { link, top: topOf(link) } : undefined;
   };
   const resizes = new ResizeObserver(() => {
-    if (held) scrollBy(0, topOf(held.link) - held.top);
+    const growth = carrier.offsetHeight - height;
+    height += growth;
+
+    // A larger shift means that the reader has jumped elsewhere.
+    const shift = held ? topOf(held.link) - held.top : 0;
+    if (shift !== 0 && Math.abs(shift) <= Math.abs(growth) + 1) scrollBy(0, shift);
+    remember();
   });
   const release = () => {
     removeEventListener('scroll', remember);
