@@ -36,7 +36,7 @@ const CORE: [(&str, Steps); 9] = [
 ];
 
 /// The queued jobs that do not belong to a group, with their paths.
-const QUEUED: [(&str, Steps, &str); 36] = [
+const QUEUED: [(&str, Steps, &str); 38] = [
     (
         "stack",
         steps::stack,
@@ -164,6 +164,12 @@ const QUEUED: [(&str, Steps, &str); 36] = [
          crates/cli/tests/machines/python_lines",
     ),
     ("rust-lines", steps::rust_lines, "crates/services/machine/src/supervisor/tracee/native"),
+    ("trials", steps::trials, "crates/services/stack crates/cli/tests/machines/trials"),
+    (
+        "suites",
+        steps::suites,
+        "crates/services/stack-lists/ crates/services/stack-init/ crates/cli/tests/machines/suites",
+    ),
     (
         "gift-cards",
         steps::gift_cards,

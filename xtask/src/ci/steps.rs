@@ -50,6 +50,8 @@ const COMPOSE: &str = "test(/^compose::/)";
 const CONTAINERS: &str = "test(/^containers::/)";
 const PYTHON_LINES: &str = "test(/^python_lines::(frameworks|a_hang|a_library)/)";
 const RUST_LINES: &str = "test(calls_through_rust_drivers_have_lines)";
+const RACE_TRIALS: &str = "test(/^trials::/)";
+const SUITES: &str = "test(/^suites::an?_(client|write|update|pause|signup)/)";
 const GIFT_CARDS: &str = "test(the_rust_tutorial)";
 const SUGGESTIONS: &str = "test(the_shop_gets_suggestions)";
 /// Leaves out the tests that the core runs for the whole course.
@@ -118,6 +120,8 @@ pub(super) fn machines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         CONTAINERS,
         PYTHON_LINES,
         RUST_LINES,
+        RACE_TRIALS,
+        SUITES,
         GIFT_CARDS,
         SUGGESTIONS,
     ];
@@ -335,6 +339,14 @@ pub(super) fn python_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
 
 pub(super) fn rust_lines<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
     tests(tree, "machines", RUST_LINES, &[])
+}
+
+pub(super) fn trials<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", RACE_TRIALS, &[])
+}
+
+pub(super) fn suites<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
+    tests(tree, "machines", SUITES, &[])
 }
 
 pub(super) fn gift_cards<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
