@@ -9,7 +9,7 @@ const LINES_MAX = 3;
 const PRICE = 30;
 const HALL = { x: MIDDLE, y: 298, scale: 1.2 };
 /** It makes room for the crowd. */
-const SMALL_HALL = { x: MIDDLE, y: 380, scale: 1 };
+const SMALL_HALL = { x: MIDDLE, y: 385, scale: 1 };
 
 /** @type {(state: Snapshot, boxes: Footprint[], look: ShopLook) => DrawnPart[]} */
 export function peopleParts(state, boxes, { hasBob, hasHall, hasCrowd }) {
