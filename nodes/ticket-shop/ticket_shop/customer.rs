@@ -146,8 +146,8 @@ impl Customer {
             }
             Outcome::Denied => {
                 let latest = self.lines.iter().rfind(|line| line.seat == seat);
-                let has_ticket =
-                    latest.is_some_and(|it| matches!(it.outcome, Outcome::Paid(_) | Outcome::Owned));
+                let has_ticket = latest
+                    .is_some_and(|it| matches!(it.outcome, Outcome::Paid(_) | Outcome::Owned));
                 cx.always(!has_ticket, "a ticket can be refunded");
             }
             Outcome::Taken | Outcome::Owned | Outcome::Refunded | Outcome::Ignored => {}
