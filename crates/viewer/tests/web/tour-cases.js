@@ -15,6 +15,8 @@ import { find, press, violations } from './tour-reader.js';
 
 const CODE = encode(1234, 46);
 const ROUND = roundOf(CODE, CASES).cases;
+/** The page has to respond before it leaves. */
+const GO_BACK = 'void setTimeout(() => history.back())';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 for (const start of [browser, firefox])
@@ -66,7 +68,7 @@ for (const start of [browser, firefox])
       await open('what-broke.html');
       await answer(page, true);
       await page.follow(() => page.run(`location.href = 'retries.html'`));
-      await page.run('history.back()');
+      await page.run(GO_BACK);
       await page.until(`location.pathname.endsWith('what-broke.html')`);
 
       // This is what a browser sends when it restores the page from its cache.
@@ -121,7 +123,7 @@ for (const start of [browser, firefox])
       await press(page, MAIN, 'See your result');
 
       await page.follow(() => press(page, find('.result'), item.reading.title));
-      await page.follow(() => page.run('history.back()'));
+      await page.follow(() => page.run(GO_BACK));
       for (const text of ['0 of 1 solved', item.reading.title]) await shows(page, text);
     });
 
