@@ -27,16 +27,16 @@ pub struct View {
     /// What to open: a run (by number, name or directory), a trace or history file, a lesson such
     /// as 'raft', or 'manual' or one of its pages [default: the latest run]
     run: Option<String>,
-    /// Port to listen on; falls back to a free port if this one is in use
-    #[arg(long, default_value_t = PORT)]
-    port: u16,
+    /// Port to listen on; falls back to a free port if this one is in use [default: 4100]
+    #[arg(long)]
+    port: Option<u16>,
 }
 
 impl View {
     /// The file or folder and the port, if the user has named a history. It must be judged first.
     pub fn history(&self) -> Option<(PathBuf, u16)> {
         let found = runs::find(runs::RUNS.as_ref(), self.run.as_ref()?).ok()?;
-        open::has_history(&found).then_some((found, self.port))
+        open::has_history(&found).then_some((found, self.port.unwrap_or(PORT)))
     }
 }
 
@@ -56,12 +56,13 @@ pub fn view(options: &View, lab: Lab) -> Result<u8> {
     let (site, first) = chosen(options.run.as_deref())?;
 
     // A script or a coding agent wants the text, and would wait for the server without end.
-    let page = first.strip_prefix("manual/").filter(|_| !io::stdout().is_terminal());
+    let wants_text = options.port.is_none() && !io::stdout().is_terminal();
+    let page = first.strip_prefix("manual/").filter(|_| wants_text);
     if let Some(text) = page.and_then(manual::text) {
         write_out(text)?;
         return Ok(0);
     }
-    announce(site, &first, options.port, lab)
+    announce(site, &first, options.port.unwrap_or(PORT), lab)
 }
 
 /// Shows the history in this file, which was made into a run, until Ctrl-C.
