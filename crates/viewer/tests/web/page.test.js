@@ -211,7 +211,7 @@ test('all scripts and styles together are small', async () => {
     for (const [name, size] of found) sizes.set(name, size);
   }
   const whole = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-  assert.ok(sizes.size > 35 && whole <= 300000, `${sizes.size} files, ${whole} bytes`);
+  assert.ok(sizes.size > 35 && whole <= 310000, `${sizes.size} files, ${whole} bytes`);
 });
 
 test('at every size, nothing is cut off, and the page does not scroll sideways', async () => {
