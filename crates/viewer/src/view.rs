@@ -87,7 +87,7 @@ fn announce(site: Site, first: &str, port: u16, lab: Lab) -> Result<u8> {
 
 /// Shows a kept run in the browser until Ctrl-C.
 pub fn show(folder: &Path, lab: Lab) -> Result<u8> {
-    view(&View { run: Some(folder.display().to_string()), port: PORT }, lab)
+    view(&View { run: Some(folder.display().to_string()), port: None }, lab)
 }
 
 /// Shows a piece on the stage until Ctrl-C. Its id may go on as a link to a run does.
