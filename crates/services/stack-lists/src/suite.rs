@@ -18,6 +18,6 @@ mod tests;
 
 pub use coverage::{Coverage, Route};
 pub use links::Suite;
-pub use pairs::{rejection, routes_in};
+pub use pairs::{pair_effect, routes_in};
 pub use selection::{Failure, Progress, Selection, Session};
 pub use sessions::Kinds;

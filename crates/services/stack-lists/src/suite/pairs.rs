@@ -69,8 +69,8 @@ fn are_related(requests: &[Linked], first: &Linked, second: &Linked) -> bool {
 
 /// What a pair's session has to achieve, if its second write gets this status. One route may have
 /// several rules, such as a quota and a unique name.
-pub fn rejection(status: u16) -> Option<String> {
-    REJECTIONS.contains(&status).then(|| format!("status {status}"))
+pub fn pair_effect(status: u16) -> String {
+    if REJECTIONS.contains(&status) { format!("status {status}") } else { "accepted".into() }
 }
 
 /// The routes in the name of a pair, or else the name itself.

@@ -10,7 +10,7 @@ use splitbrain_stack_model::config::System;
 
 use super::coverage::{Coverage, Route};
 use super::links::Suite;
-use super::pairs::{rejection, routes_in};
+use super::pairs::{pair_effect, routes_in};
 use super::sessions::{Candidate, Kind, Kinds};
 use crate::credentials::last_key;
 use crate::exchange::Exchange;
@@ -216,7 +216,7 @@ impl<'a> Selection<'a> {
         // A pair's name is not the route of any one request.
         let status = replay.first_pass.last().map(|exchange| exchange.response.status);
         let is_pair = routes_in(&kind.route.name).count() > 1;
-        coverage.add(&kind.route, status.filter(|_| is_pair).and_then(rejection));
+        coverage.add(&kind.route, status.filter(|_| is_pair).map(pair_effect));
         let route = kind.route.clone();
         let session = Session { route, translation, coverage, is_repeatable: !is_spent };
         let rank =

@@ -11,7 +11,7 @@ use splitbrain_core::SharedSort;
 
 use super::coverage::Route;
 use super::links::{Linked, Suite};
-use super::pairs::{Pair, rejection};
+use super::pairs::{Pair, pair_effect};
 use crate::exchange::REQUESTS_MAX;
 
 /// An object with more writes belongs to many tests.
@@ -172,7 +172,7 @@ impl<'a> Cutter<'a> {
 
     /// A kind for each pair of routes that a test sends to check a rule, and each way to reject it.
     fn pairs(&self) -> Vec<Kind> {
-        let mut shortest = BTreeMap::<(Route, Option<String>), Vec<Candidate>>::new();
+        let mut shortest = BTreeMap::<(Route, String), Vec<Candidate>>::new();
 
         for pair in (0..self.requests.len()).filter_map(|it| Pair::ending_at(self.requests, it)) {
             // The writes of a user that all tests share only meet by chance.
@@ -190,15 +190,16 @@ impl<'a> Cutter<'a> {
             new.dedup();
 
             let length = |all: &[Candidate]| all.last().map_or(usize::MAX, |it| it.members.len());
-            let old = shortest.entry((pair.route(self.requests), rejection(*status))).or_default();
+            let old =
+                shortest.entry((pair.route(self.requests), pair_effect(*status))).or_default();
             if length(&new) < length(old) {
                 *old = new;
             }
         }
 
-        let kinds = shortest.into_iter().map(|((route, rejection), all)| Kind {
+        let kinds = shortest.into_iter().map(|((route, effect), all)| Kind {
             route,
-            effects: BTreeSet::from_iter(rejection),
+            effects: BTreeSet::from([effect]),
             candidates: all.into(),
         });
         kinds.collect()

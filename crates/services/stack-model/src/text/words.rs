@@ -25,7 +25,7 @@ pub fn bare(value: &Value) -> String {
 /// Whether a name suggests attempts rather than results: `audit_log` or `django_session`, but not
 /// `checkout_sessions`.
 pub fn sounds_like_bookkeeping(name: &str) -> bool {
-    const LOGINS: [&str; 7] = ["auth", "django", "http", "login", "spring", "user", "web"];
+    const LOGINS: [&str; 8] = ["auth", "django", "flask", "http", "login", "spring", "user", "web"];
     let mut words = words(name);
     match words.pop().unwrap_or_default().trim_end_matches('s') {
         "audit" | "cache" | "log" | "migration" => true,

@@ -45,11 +45,12 @@ impl FileUses {
             return self.is_filled_by_reads(place) || has_such_name && !self.is_worked_on(place);
         }
 
-        // The next entry of a cache has a new name.
+        // It has a generated name, so it is like the others in its directory.
         let is_neighbor = |known: &&PathBuf| known.parent() == place.parent();
         let neighbors = Vec::from_iter(self.changes.keys().filter(is_neighbor));
         let is_in_cache = neighbors.len() > 1 && neighbors.iter().all(|it| self.is_cached(it));
-        has_such_name || is_in_cache
+        let is_among_data = neighbors.iter().any(|known| self.is_worked_on(known));
+        has_such_name && !is_among_data || is_in_cache
     }
 
     fn is_filled_by_reads(&self, place: &Path) -> bool {
@@ -123,6 +124,15 @@ mod tests {
         assert_eq!(is_left_out(&[(Write, Appended)], false), [false, true]);
         assert_eq!(is_left_out(&account, true), [false, true]);
         assert_eq!(is_left_out(&[(Read, Created), (Write, Rewritten)], true), [false, true]);
+    }
+
+    #[test]
+    fn a_new_file_is_worked_on_like_its_neighbors() {
+        let mut uses = uses(&[("logs/1.json", &[(Write, Created), (Write, Rewritten)])]);
+        assert!(uses.is_bookkeeping("logs/2.json".as_ref(), true));
+
+        uses.note_read("logs/1.json".into());
+        assert!(!uses.is_bookkeeping("logs/2.json".as_ref(), true));
     }
 
     #[test]

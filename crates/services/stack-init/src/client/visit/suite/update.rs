@@ -8,7 +8,7 @@ use splitbrain_stack::commands::progress::Heartbeat;
 use splitbrain_stack_lists::client_draft::ClientDraft;
 use splitbrain_stack_lists::replay::{Difference, Standard};
 use splitbrain_stack_lists::suite::{
-    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite, rejection, routes_in,
+    Coverage, Failure, Kinds, Progress, Route, Selection, Session, Suite, pair_effect, routes_in,
 };
 use splitbrain_stack_lists::translate::Hints;
 use splitbrain_stack_model::config::{Builtin, RequestList, Role, parse_list};
@@ -135,9 +135,11 @@ impl<'a> Update<'a> {
                 continue;
             }
 
-            // A session may also fail because the service is broken today.
-            let is_covered =
-                coverage.routes().any(|it| it.name == *name && !self.lacks(&coverage, it));
+            // A session may also fail because the service is broken today. Another one for the
+            // same pair checks another rule.
+            let is_pair = routes_in(name).count() > 1;
+            let is_covered = !is_pair
+                && coverage.routes().any(|it| it.name == *name && !self.lacks(&coverage, it));
             let is_gone = !self.suite_routes.contains(name)
                 && result.difference.as_ref().is_some_and(|it| GONE.contains(&it.status));
             let has_additions = old.requests.iter().any(SavedRequest::has_additions);
@@ -322,7 +324,7 @@ impl<'a> Update<'a> {
             if let Some((name, last)) = pair.zip(requests.last()) {
                 let status = replay.first_pass.last().map(|exchange| exchange.response.status);
                 let route = Route { name, machine: last.machine.clone() };
-                coverage.add(&route, status.and_then(rejection));
+                coverage.add(&route, status.map(pair_effect));
             }
             Ok(SessionResult { coverage, difference: replay.difference })
         });
