@@ -443,9 +443,10 @@ for (const device of Object.keys(DEVICES)) {
   test(`a message can be dropped, and a drag partitions the cluster, by ${device}`, async () => {
     await use(device);
     await open('raft.html');
-    await load(0);
-    await load(1);
-    const reader = new Reader(page, STAGE(1)), player = `${STAGE(1)}.player`;
+    const fiveServers = 11;
+    await load(fiveServers);
+    const stage = STAGE(fiveServers);
+    const reader = new Reader(page, stage), player = `${stage}.player`;
     await page.run(`(it => it.seek(it.film.flights[0].sent + 1e7))(${player})`);
     await reader.scrollTo('.frame');
     await reader.press('Drop the message from S5 to S1');
