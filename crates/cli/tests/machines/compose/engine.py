@@ -102,6 +102,8 @@ if command in ["version", "info"]:
     print("stand-in")
 elif command == "build":
     Path(words[words.index("--iidfile") + 1]).write_text("sha256:0123")
+elif command == "images":
+    print("box:latest 0123")
 elif command == "save":
     output = words[1] if words[0] == "--output" else "/dev/stdout"
     Path(output).write_bytes((HOME / "box.tar").read_bytes())
