@@ -75,6 +75,32 @@ fn an_accepted_payment_race_does_not_hide_a_stock_race_on_the_same_route() {
     check(&here, TRIALS, 0, &["checkout (RACE-DATA): known", "checkout-2 (RACE-DATA): known"]);
 }
 
+#[test]
+fn the_write_after_a_stale_read_is_blamed_instead_of_its_consequence() {
+    let schema = "
+        create table orders (id serial, status text default 'placed', credit int default 10);
+        create table entries (order_id int);
+        create table stock (available int);
+        insert into stock values (100);";
+    let ship_and_cancel = r#"{cart}/ship" }, { post = "{app}/orders/{cart}/cancel", expect = 409"#;
+
+    for (requests, damage, statement) in [
+        (ship_and_cancel, "stock", "update orders set status = 'shipped'"),
+        ("{cart}/refund\"", "entries", "update orders set credit"),
+    ] {
+        let here = folder(&format!("findings-{damage}"));
+        write(&here, "shop.py", include_str!("findings/depot.py"));
+        write(&here, "schema.sql", schema);
+        let system = SYSTEM.replace("/carts", "/orders").replace("{cart}/checkout\"", requests);
+        write(&here, "system.toml", &system);
+
+        let (_, text) = failure(&here);
+        assert!(text.contains(&format!("{damage}: ")), "{text}");
+        let quoted = text.lines().find(|line| line.trim_start().starts_with("> "));
+        assert!(quoted.is_some_and(|line| line.contains(statement)), "{text}");
+    }
+}
+
 /// The shop of `club.py`, which keeps its orders in a table with this name.
 fn club(test: &str, orders: &str) -> PathBuf {
     let system = format!(

@@ -118,7 +118,7 @@ impl Contrast {
 impl Pattern {
     pub(crate) const LOST_UPDATE: Self = Self {
         name: "lost update",
-        fix: "compute the new value in the UPDATE itself, or read the row with FOR UPDATE",
+        fix: "read the row with FOR UPDATE, or, for a counter, add to it in the UPDATE itself",
         lesson: "sql-races",
     };
     pub(crate) const CHECK_THEN_INSERT: Self = Self {
