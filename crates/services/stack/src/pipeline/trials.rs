@@ -64,7 +64,8 @@ struct Reports {
     pairs_left: BTreeMap<usize, usize>,
     trials: u64,
     unconfirmed: usize,
-    confirmed: usize,
+    /// The kind and the request of each confirmed race. Several pairs may run into the same one.
+    confirmed: BTreeSet<(FindingKind, Option<String>)>,
     may_end_test: bool,
 }
 
@@ -193,8 +194,12 @@ impl Pipeline<'_, '_> {
             }
             Event::Confirmed(sighting, result) => {
                 reports.unconfirmed = reports.unconfirmed.saturating_sub(1);
-                if let Ok(run) = &result {
-                    reports.confirmed += usize::from(self.announce_confirmation(&sighting, run));
+                if let Ok(run) = &result
+                    && self.announce_confirmation(&sighting, run)
+                    && let Some(failure) = &run.failure
+                {
+                    let request = failure.race_at().map(String::from);
+                    reports.confirmed.insert((failure.kind(self.system), request));
                 }
                 reports.confirmations.push((sighting.suspect, result));
             }
@@ -222,7 +227,7 @@ impl Pipeline<'_, '_> {
             pairs_left,
             trials: reports.trials,
             unconfirmed: *unconfirmed,
-            confirmed: *confirmed,
+            confirmed: confirmed.len(),
         });
     }
 }
