@@ -143,6 +143,19 @@ fn a_write_that_a_test_expects_to_be_rejected_is_overlapped_with_its_cause() {
 }
 
 #[test]
+fn each_rule_between_two_writes_keeps_its_own_session() {
+    let here = club("rules");
+    let list = record(&here, "", "ban_after_bonus ban_after_large_bonus", 0, &[]);
+    assert_eq!(list.matches("session = \"POST /ban after POST /bonus\"").count(), 2, "{list}");
+    assert!(list.contains("expect = 403") && list.contains("expect = 409"), "{list}");
+
+    // The other session still works, but it doesn't test the rule that is broken now.
+    write(&here, "app.py", &read(here.join("app.py")).replace("return 403", "return 201"));
+    let problem = "POST /ban after POST /bonus doesn't work";
+    assert_eq!(record(&here, "", "ban_after_bonus", 2, &[problem]), list);
+}
+
+#[test]
 fn a_signup_gets_a_new_name_whatever_its_route_is_called() {
     let here = club("authors");
     for file in ["app.py", "suite.py"] {

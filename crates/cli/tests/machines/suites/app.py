@@ -60,21 +60,21 @@ def comment(sql, _, body):
     return 201, {}
 
 
-def claim_bonus(sql, user, _):
+def claim_bonus(sql, user, body):
     sql.execute("select 1 from bans where owner = %s", (user,))
     is_banned = sql.fetchone()
     sql.execute("select 1 from bonuses where owner = %s", (user,))
     if sql.fetchone() or is_banned:
         return 409, {}
-    sql.execute("insert into bonuses values (%s, 10)", (user,))
+    sql.execute("insert into bonuses values (%s, %s)", (user, body.get("amount", 10)))
     return 201, {}
 
 
 def ban(sql, user, _):
     """A member who has had the bonus cannot be banned, nor the other way around."""
-    sql.execute("select 1 from bonuses where owner = %s", (user,))
-    if sql.fetchone():
-        return 409, {}
+    sql.execute("select amount from bonuses where owner = %s", (user,))
+    if row := sql.fetchone():
+        return 403 if row[0] > 10 else 409, {}
     sql.execute("insert into bans values (%s) on conflict do nothing", (user,))
     return 201, {}
 

@@ -57,11 +57,15 @@ def bonus():
     post("/bonus", new_user())
 
 
-def ban_after_bonus():
+def ban_after_bonus(**bonus):
     token = new_user()
-    post("/bonus", token)
+    post("/bonus", token, **bonus)
     with suppress(HTTPError):
         post("/ban", token)
+
+
+def ban_after_large_bonus():
+    ban_after_bonus(amount=20)
 
 
 def late_bonus():

@@ -94,6 +94,25 @@ fn a_route_that_changes_other_tables_is_another_kind() {
 }
 
 #[test]
+fn a_pair_that_is_accepted_is_another_kind_than_one_that_is_rejected() {
+    let traffic = [
+        r#"POST /login|{"password":"hunter22"} => 200|{"token":"ann1234token"}"#,
+        r#"POST /rooms|authorization: Bearer ann1234token| => 201|{"id":1} => rooms"#,
+        r#"POST /rooms|authorization: Bearer ann1234token| => 201|{"id":2} => rooms"#,
+        r#"POST /rooms|authorization: Bearer ann1234token| => 201|{"id":3} => rooms"#,
+        "POST /rooms/1/book|authorization: Bearer ann1234token| => 201 => bookings",
+        "POST /rooms/2/book|authorization: Bearer ann1234token| => 201 => bookings",
+        "POST /rooms/3/book|authorization: Bearer ann1234token| => 409 => bookings",
+    ];
+    let (load, stop) = (&|it: usize| exchange(traffic[it]), &AtomicBool::new(false));
+    let suite = Suite::new(traffic.len(), load, stop).expect("nothing interrupts it");
+
+    let name = "POST /rooms/*/book after POST /rooms/*/book";
+    let pairs = suite.kinds(Kinds::Writes).into_iter().filter(|kind| kind.route.name == name);
+    assert_eq!(Vec::from_iter(pairs.flat_map(|kind| kind.effects)), ["accepted", "status 409"]);
+}
+
+#[test]
 fn a_cookie_that_every_response_renews_still_comes_from_the_login() {
     let traffic = [
         "GET /login => 200|set-cookie: s=value1111|",
