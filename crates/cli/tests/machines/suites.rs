@@ -153,6 +153,16 @@ fn each_rule_between_two_writes_keeps_its_own_session() {
     write(&here, "app.py", &read(here.join("app.py")).replace("return 403", "return 201"));
     let problem = "POST /ban after POST /bonus doesn't work";
     assert_eq!(record(&here, "", "ban_after_bonus", 2, &[problem]), list);
+
+    // Once both are broken, each is only replaced by a session for its own rule.
+    let renamed = |text: &str| text.replace("email=", "mail=").replace("[\"email\"]", "[\"mail\"]");
+    write(&here, "app.py", &renamed(include_str!("suites/app.py")));
+    write(&here, "suite.py", &renamed(include_str!("suites/suite.py")));
+    for (test, kept) in [("ban_after_bonus", "403"), ("ban_after_large_bonus", "409")] {
+        write(&here, "system.toml", &list);
+        let updated = record(&here, "", test, 2, &[problem, "replaced"]);
+        assert_eq!(updated.matches(&format!("expect = {kept}")).count(), 1, "{updated}");
+    }
 }
 
 #[test]
@@ -161,6 +171,8 @@ fn a_signup_gets_a_new_name_whatever_its_route_is_called() {
     for file in ["app.py", "suite.py"] {
         write(&here, file, &read(here.join(file)).replace("/users", "/authors"));
     }
+    // A rejected duplicate would give it away.
+    write(&here, "schema.sql", &SCHEMA.replace(" unique", ""));
 
     let list = record(&here, "", "notes notes", 0, &["POST /authors"]);
     assert!(list.contains("{number}@example.com") && !list.contains("LOGIN"), "{list}");

@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use splitbrain_stack_model::text::sounds_like_bookkeeping;
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Writer {
     /// A request whose method says that it changes nothing.
@@ -43,6 +45,12 @@ impl FileUses {
     pub(crate) fn is_bookkeeping(&self, place: &Path, has_such_name: bool) -> bool {
         if self.changes.contains_key(place) {
             return self.is_filled_by_reads(place) || has_such_name && !self.is_worked_on(place);
+        }
+
+        // An error log may only be written once something disturbs the system.
+        let own_name = place.file_name().unwrap_or_default().to_string_lossy();
+        if has_such_name && sounds_like_bookkeeping(&own_name) {
+            return true;
         }
 
         // It has a generated name, so it is like the others in its directory.
@@ -133,6 +141,7 @@ mod tests {
 
         uses.note_read("logs/1.json".into());
         assert!(!uses.is_bookkeeping("logs/2.json".as_ref(), true));
+        assert!(uses.is_bookkeeping("logs/error.log".as_ref(), true));
     }
 
     #[test]

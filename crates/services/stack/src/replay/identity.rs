@@ -29,9 +29,12 @@ pub(crate) fn compare(
     }
 
     let changes = digest.and(changes)?;
+    let has_host_code = system.programs.iter().any(|it| it.is_service() && it.container.is_none());
     let sentence = match (changes.is_empty(), system.image_ids().is_empty()) {
-        (false, false) => format!("this is not the saved run. What changed: {}", listed(&changes)),
-        (false, true) => {
+        (false, false) if !has_host_code => {
+            format!("this is not the saved run. What changed: {}", listed(&changes))
+        }
+        (false, _) => {
             let changes = listed(&changes);
             format!("this is not the saved run. What changed: {changes}, and perhaps your code")
         }

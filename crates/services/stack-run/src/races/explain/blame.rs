@@ -45,7 +45,9 @@ pub(super) fn key_calls(record: &Record, trial: &Trial, difference: &Difference)
         let twin = all().find(|it| *it > read && calls[*it].kind == calls[read].kind);
         chosen.extend([read].into_iter().chain(twin));
     }
-    chosen.extend(stale_write(record, trial, difference).into_iter().flatten());
+    let stale_write = stale_write(record, trial, difference);
+    let stale_write = stale_write.filter(|[_, read, _]| !has_read_damaged_table(*read));
+    chosen.extend(stale_write.into_iter().flatten());
     // A write that matched nothing makes no sense without the one that got there first.
     let is_empty = |id: &CallId| {
         let call = &calls[*id];
@@ -94,7 +96,8 @@ fn stale_write(record: &Record, trial: &Trial, difference: &Difference) -> Optio
     let rival = first_write(1 - side, table).filter(|rival| *rival > read)?;
     let write = first_write(*side, table).filter(|write| write >= held)?;
 
-    let (_, damaged) = difference.subjects.first()?;
+    let (_, damaged) =
+        difference.subjects.first().filter(|(kind, _)| *kind <= FactKind::Deleted)?;
     let damage = first_write(*side, damaged.split('.').next()?);
     damage.is_none_or(|damage| write < damage).then_some([write, read, rival])
 }

@@ -35,12 +35,16 @@ pub(super) struct Update<'a> {
     elsewhere: Coverage,
     pub(super) added: Vec<Session>,
     pub(super) failures: BTreeMap<Route, Failure>,
+    /// The routes on which a request of the suite has succeeded, and those of its other writes.
     suite_routes: BTreeSet<String>,
+    rejected_routes: BTreeSet<String>,
 }
 
 #[derive(Default)]
 pub(super) struct SessionResult {
     coverage: Coverage,
+    /// What the session of a pair expects to happen to its second write.
+    rule: Option<String>,
     /// A difference in the second pass only means that the session works once.
     pub(super) difference: Option<Difference>,
 }
@@ -56,8 +60,18 @@ impl<'a> Update<'a> {
         let _heartbeat = Heartbeat::start("replaying the sessions");
         let system = bench.runner.system;
         let suite_routes = suite.coverage().routes().map(|route| route.name.clone()).collect();
+        let rejected_routes = suite.rejected().iter().map(|route| route.name.clone()).collect();
         let (results, elsewhere, added, failures) = Default::default();
-        let mut update = Self { bench, saved, results, elsewhere, added, failures, suite_routes };
+        let mut update = Self {
+            bench,
+            saved,
+            results,
+            elsewhere,
+            added,
+            failures,
+            suite_routes,
+            rejected_routes,
+        };
 
         update.replay_other_lists(stop)?;
         if !saved.sessions.is_empty() {
@@ -125,10 +139,16 @@ impl<'a> Update<'a> {
                 continue;
             }
 
+            // If a pair has sessions for several rules, only the status tells them apart.
+            let namesakes = self.saved.sessions.iter().filter(|other| other.name == old.name);
+            let rule = result.rule.clone().filter(|_| namesakes.count() > 1);
+            let effects = BTreeSet::from_iter(rule);
+
             let is_successor = |new: &usize| {
                 let is_taken = removed.values().any(|other| *other == Some(*new));
                 let new = &self.added[*new];
-                new.route.name == *name && !is_taken && can_replace(new, old, client)
+                let is_alike = new.route.name == *name && new.coverage.covers(&new.route, &effects);
+                is_alike && !is_taken && can_replace(new, old, client)
             };
             if let Some(new) = (0..self.added.len()).find(is_successor) {
                 removed.insert(position, Some(new));
@@ -140,7 +160,10 @@ impl<'a> Update<'a> {
             let is_pair = routes_in(name).count() > 1;
             let is_covered = !is_pair
                 && coverage.routes().any(|it| it.name == *name && !self.lacks(&coverage, it));
-            let is_gone = !self.suite_routes.contains(name)
+            let is_sent = |route: &str| {
+                self.suite_routes.contains(route) || is_pair && self.rejected_routes.contains(route)
+            };
+            let is_gone = !routes_in(name).all(is_sent)
                 && result.difference.as_ref().is_some_and(|it| GONE.contains(&it.status));
             let has_additions = old.requests.iter().any(SavedRequest::has_additions);
             if !result.works() && !has_additions && (is_covered || is_gone) {
@@ -321,12 +344,14 @@ impl<'a> Update<'a> {
 
             // No single request shows the pair of routes that a session may be named for.
             let pair = requests[0].session.clone().filter(|name| routes_in(name).count() > 1);
+            let mut rule = None;
             if let Some((name, last)) = pair.zip(requests.last()) {
+                rule = Some(pair_effect(last.expected.first().copied().unwrap_or_default()));
                 let status = replay.first_pass.last().map(|exchange| exchange.response.status);
                 let route = Route { name, machine: last.machine.clone() };
                 coverage.add(&route, status.map(pair_effect));
             }
-            Ok(SessionResult { coverage, difference: replay.difference })
+            Ok(SessionResult { coverage, rule, difference: replay.difference })
         });
         results.collect()
     }
