@@ -6,7 +6,7 @@
 //! Responses can hold millions of values, and requests send only a few hundred. So a lookup of a
 //! new value only notes it, and the responses are then searched for all such values at once.
 
-use std::cell::RefCell;
+use std::cell::{LazyCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -398,13 +398,16 @@ pub(super) fn list_values(
     let own_nouns =
         Vec::from_iter([subject].into_iter().chain(inserts.map(|(table, _)| noun(table))));
 
+    // The `items` of an order are not orders, unlike those of a page of orders.
+    let has_id = LazyCell::new(|| Captures::of(response).get("id").is_some());
+
     // The items of a long list all have the same nouns.
     let mut known = BTreeMap::<String, Vec<String>>::new();
     for JsonMatch { value, pointer } in parsed.find_in_json(wanted, OCCURRENCES_MAX) {
         let keys =
             pointer.split('/').map(|key| if key.parse::<usize>().is_ok() { "0" } else { key });
         let nouns = known.entry(Vec::from_iter(keys).join("/"));
-        let nouns = nouns.or_insert_with_key(|pointer| json_nouns(pointer, &own_nouns));
+        let nouns = nouns.or_insert_with_key(|pointer| json_nouns(pointer, &own_nouns, || *has_id));
         add(value, Place::Json, &pointer[1..].replace('/', "."), nouns.clone());
     }
 
@@ -435,14 +438,15 @@ pub(super) fn list_values(
 }
 
 /// What the field at a pointer is the ID of, in a response whose own `id` has these nouns.
-fn json_nouns(pointer: &str, own_nouns: &[String]) -> Vec<String> {
+fn json_nouns(pointer: &str, own_nouns: &[String], has_id: impl Fn() -> bool) -> Vec<String> {
     let key = pointer.rsplit('/').next().unwrap_or_default();
     if !is_id_name(key) {
         return Vec::new();
     }
 
     let named = noun(pointer);
-    let is_own = noun(key).is_empty() && ["", "item", "list", "row"].contains(&&*named);
+    let is_in_envelope = ["item", "list", "row"].contains(&&*named) && !has_id();
+    let is_own = noun(key).is_empty() && (named.is_empty() || is_in_envelope);
     [named].into_iter().chain(own_nouns.iter().filter(|_| is_own).cloned()).collect()
 }
 

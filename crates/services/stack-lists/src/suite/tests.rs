@@ -139,6 +139,22 @@ fn an_id_from_a_list_needs_the_write_that_put_it_there() {
 }
 
 #[test]
+fn the_items_of_an_object_are_not_more_such_objects() {
+    let traffic = |read: &str| {
+        [
+            r#"POST /orders => 201|{"id":1} => orders"#.to_owned(),
+            format!("GET /orders => 200|{read} => orders"),
+            r#"POST /orders => 201|{"id":2} => orders"#.to_owned(),
+            "DELETE /orders/2 => 204 => orders".to_owned(),
+        ]
+    };
+    let session = |read| candidates(&traffic(read), "DELETE /orders/*").swap_remove(0);
+
+    assert_eq!(session(r#"{"id":1,"items":[{"id":2}]}"#), [2, 3]);
+    assert!(session(r#"{"items":[{"id":2}]}"#).contains(&1));
+}
+
+#[test]
 fn after_a_reset_the_same_id_is_another_row() {
     let traffic = [
         r#"POST /imports => 201|{"note":{"id":1}} => notes"#,
