@@ -70,8 +70,8 @@ class Progress {
 
   update() {
     const names = [this.order, ...observe(this.chat, this.order).map(it => it.name)];
-    if (!this.isIntroducing) this.isDone ||= this.task.goals.every(goal => names.includes(goal));
-    if (this.isDone) this.done.add(this.taskIndex);
+    const isMet = !this.isIntroducing && this.task.goals.every(goal => names.includes(goal));
+    if (this.done.check(this.taskIndex, isMet)) this.isDone = true;
     for (const listener of this.listeners) listener();
   }
 }
@@ -101,6 +101,7 @@ export async function chatFigure(name, address, { autoplay = false } = {}) {
   frame.append(answer);
   progress.update();
   const element = h('section', { className: 'chat', 'aria-label': script.title }, question, frame);
+  progress.done.follow(element, () => [progress.order, progress.chat.events.length]);
   if (autoplay) playIntroduction(element, progress);
   return Object.assign(element, { perform: progress.perform.bind(progress) });
 }

@@ -198,6 +198,8 @@ class Challenge {
 
   #reward() {
     const { par, score, help, off } = this;
+    if (this.done.isDemonstrating) return;
+
     if (!this.isGame) this.done.add();
     else if (par) this.stars.earn(off[0], score <= par && help !== STEPS ? 2 : 1);
   }
@@ -251,7 +253,7 @@ export function challenge(player, { keepsGame }) {
     rules = onlyWhen(player, switches(state), () => !player.isSecret);
   if (keepsGame && state.isGame) void keepGame(state);
 
-  return h(
+  const frame = h(
     'div',
     { className: 'frame challenge' },
     state.isGame
@@ -264,6 +266,7 @@ export function challenge(player, { keepsGame }) {
       onlyWhen(player, suspects(state), () => player.isSecret && Boolean(player.finding)),
     h('div', { className: 'bar' }, buttons(state)),
   );
+  return Object.assign(frame, { done: state.done });
 }
 
 /** Resumes the saved game, and then saves each change. @param {Challenge} state */

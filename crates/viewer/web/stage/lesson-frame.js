@@ -26,7 +26,7 @@ import { bugInWords, heading, narration, verdict } from './telling.js';
 
 const TASK_AHEAD = 'Make your prediction, and then try a task.';
 
-/** @type {(player: Player) => HTMLElement & { perform: (step: string) => Promise<boolean> }} */
+/** @type {(player: Player) => import('./shell.js').FigureFrame} */
 export function lessonFrame(player) {
   const gestures = new Gestures(player);
   /** @type {Tasks} */
@@ -57,7 +57,10 @@ export function lessonFrame(player) {
     tasks.all.length > 0 && invitation(tasks, () => reveal(tasks.begin())),
   );
   player.listeners.push(() => tasks.check());
-  return Object.assign(frame, { perform: (/** @type {string} */ step) => perform(tasks, step) });
+  return Object.assign(frame, {
+    done: tasks.done,
+    perform: (/** @type {string} */ step) => perform(tasks, step),
+  });
 }
 
 /** An opening hides this until the reader has used it. @param {HTMLElement} element */

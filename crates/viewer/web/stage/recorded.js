@@ -89,11 +89,12 @@ export class Playback {
 export async function recorded(name, address, { autoplay }) {
   const recording = carried(await (await fetch(address)).text()),
     playback = new Playback(recording),
+    done = new DoneTasks(name),
     { task, title } = recording;
   const frame = h(
     'div',
     { className: 'frame' },
-    task ? challenge(playback, new DoneTasks(name)) : h('p', { className: 'title' }, title),
+    task ? challenge(playback, done) : h('p', { className: 'title' }, title),
     narration(playback),
     h('div', { className: 'scene' }, picture(playback), callLog(playback)),
     task ? challengeControls(playback) : walkthroughControls(playback),
@@ -105,6 +106,7 @@ export async function recorded(name, address, { autoplay }) {
   };
   const props = { className: 'stage recorded', 'aria-label': title },
     element = h('section', props, prediction(playback, onGuess), frame);
+  done.follow(element, () => playback.path.map(move => move.to));
   playback.restart();
   if (autoplay) playback.autoplay.watch(element);
   return Object.assign(element, { perform: playback.perform.bind(playback) });
@@ -119,9 +121,7 @@ function challenge(playback, done) {
     menu = h('select', null, starts.map(it => h('option', null, it.label)));
   menu.onchange = () => playback.show([starts[menu.selectedIndex]]);
 
-  playback.listeners.push(() => {
-    if (playback.isSolved) done.add();
-  });
+  playback.listeners.push(() => done.check(0, playback.isSolved));
 
   return h(
     'div',

@@ -3,7 +3,12 @@ import { h, set } from '../dom.js';
 import { visible } from '../words.js';
 import { prediction } from './questions.js';
 
-/** @type {(player: Player, frame: HTMLElement & { perform?: unknown }) => HTMLElement} */
+/**
+ * @import { DoneTasks } from './done-tasks.js'
+ * @typedef {HTMLElement & { done?: DoneTasks, perform?: unknown }} FigureFrame
+ */
+
+/** @type {(player: Player, frame: FigureFrame) => HTMLElement} */
 export function staged(player, frame) {
   const play = async () => {
     frame.scrollIntoView({ block: 'nearest' });
@@ -19,6 +24,7 @@ export function staged(player, frame) {
     prediction(player, play),
     frame,
   );
+  frame.done?.follow(element, () => [player.link(0), [...player.marks]]);
   animate(player, element);
   player.changed();
   return Object.assign(element, { player, perform: frame.perform });

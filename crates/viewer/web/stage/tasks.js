@@ -122,10 +122,10 @@ export class Tasks {
     const { player } = this;
     if (!this.current || this.showsResult || player.waiting || player.isJudging) return;
     const texts = () => this.frame()?.shapes.flatMap(it => (it.op === 'text' ? it.text : [])) ?? [];
-    if (this.reminder || !isDone(player, this.current, texts)) return;
+    const isMet = !this.reminder && isDone(player, this.current, texts);
+    if (!this.done.check(this.index, isMet)) return;
 
     this.isDone = true;
-    this.done.add(this.index);
     this.#solved = this.#situation;
     player.changed();
   }

@@ -3,8 +3,8 @@
  * A goal that was met once stays marked as done.
  */
 import { fill, h } from '../dom.js';
+import { DoneTasks } from '../stage/done-tasks.js';
 import { button } from './frame.js';
-import { Progress } from './progress.js';
 
 /** The stage after the last challenge. */
 export const EXPLORING = 'exploring';
@@ -27,7 +27,7 @@ export class Challenges {
    */
   constructor(widget, goals, onOpen) {
     this.#goals = Object.entries(goals);
-    this.progress = new Progress(`widgets/${widget}`, this.#goals.length);
+    this.progress = new DoneTasks(`widgets/${widget}`, this.#goals.length);
     this.#onOpen = onOpen;
   }
 

@@ -2,12 +2,12 @@
 import { fill, h } from '../dom.js';
 
 /** @import { Child } from '../dom.js' */
-/** @import { Progress } from './progress.js' */
+/** @import { DoneTasks } from '../stage/done-tasks.js' */
 
 /**
  * @param {string} name
  * @param {string} title
- * @param {{ element: HTMLElement, mark?: HTMLElement, progress?: Progress }} goal
+ * @param {{ element: HTMLElement, mark?: HTMLElement, progress?: DoneTasks }} goal
  *   A `Goal` or `Challenges`.
  * @param {Child[]} children
  * @returns {HTMLElement}
