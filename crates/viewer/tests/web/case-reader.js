@@ -13,9 +13,14 @@ export const shows = (page, text) =>
 
 export const stepOf = index => `${find('.diagram ol')}.children[${index}]`;
 
-/** Waits until a case asks for a step, and returns that case. */
+/** Starts a newcomer's first case, waits until a case asks for a step, and returns that case. */
 export async function shownCase(page) {
-  await page.until(find('.case .diagram button'));
+  await page.until(find('.case :is(.diagram button, .prompt .primary)'));
+  if (await page.run(`Boolean(${find('.case .prompt .primary')})`)) {
+    await press(page, MAIN, 'Find the mistake');
+    await page.until(find('.case .diagram button'));
+  }
+
   const number = await page.run(`Number(${find('.case')}.dataset.number)`);
   return CASES.find(item => item.number === number);
 }

@@ -9,6 +9,8 @@ import { TOPICS } from './topics.js';
  * @property {(picks: CasePicks, isSolved?: boolean) => boolean} save Gets each choice, with the
  * result if that choice decides it. Returns whether the choice counts.
  * @property {HTMLElement} [next] Is shown once the case is answered.
+ * @property {() => void} [onStart] If it is given, the case opens with a single button, which calls
+ * it and turns the steps into choices.
  */
 
 /** The choice of a reader who thinks that nothing is broken. */
@@ -41,8 +43,9 @@ export class CaseView {
     const { step, fix } = options.picks;
     this.#step = step ?? NOTHING;
     this.#fix = fix === undefined ? undefined : item.fixes[fix];
-    if (step === undefined) this.#askForStep();
-    else this.#showNextPart();
+    if (step !== undefined) this.#showNextPart();
+    else if (options.onStart) this.#offerStart();
+    else this.#askForStep();
   }
 
   get #isBroken() {
@@ -51,6 +54,18 @@ export class CaseView {
 
   get #isStepRight() {
     return this.#isBroken ? this.item.mistakes.includes(this.#step) : this.#step === NOTHING;
+  }
+
+  #offerStart() {
+    const onclick = () => {
+      this.options.onStart?.();
+      this.#askForStep();
+      this.#focus();
+    };
+    const props = { type: 'button', className: 'primary', onclick };
+
+    fill(this.#prompt, h('p', { className: 'buttons' }, h('button', props, 'Find the mistake')));
+    fill(this.#picture, timeline(this.item.run, {}));
   }
 
   #askForStep() {

@@ -29,6 +29,8 @@ function isGoodStart({ run, mistakes, topic }) {
 export class Quiz {
   /** The round that a newcomer's start page begins. @type {Round | undefined} */
   #firstRound;
+  /** Whether the newcomer has pressed the first case's only button. */
+  #hasStarted = false;
   /** Brings what is shown up to date with the store. @type {() => void} */
   #refresh = () => {};
 
@@ -81,8 +83,8 @@ export class Quiz {
     this.#show(header, view);
   }
 
-  /** @param {Round} round */
-  #currentCase(round) {
+  /** @param {Round} round @param {() => void} [onStart] */
+  #currentCase(round, onStart) {
     const { position, marks, step, fix } = round.saved;
     const item = round.cases[position];
     const dots = round.cases.map((_, index) => h('i', { 'data-solved': marks[index] }));
@@ -127,7 +129,7 @@ export class Quiz {
       h('span', { ariaHidden: 'true' }, dots),
       h('a', { href: '#' }, 'Pause'));
 
-    const view = new CaseView(item, { picks: { step, fix }, save, next }).element;
+    const view = new CaseView(item, { picks: { step, fix }, save, next, onStart }).element;
     return { header, view, catchUp };
   }
 
@@ -160,7 +162,8 @@ export class Quiz {
     const attempts = savedAttempts();
     this.#firstRound ??= Round.ofCode(newCode(cases, attempts, Math.random, isGoodStart), cases);
 
-    const { view } = this.#currentCase(this.#firstRound);
+    const onStart = this.#hasStarted ? undefined : () => void (this.#hasStarted = true);
+    const { view } = this.#currentCase(this.#firstRound, onStart);
     return h('div', { className: 'first-case' },
       view, attempts.length > 0 && masteryList(cases, attempts));
   }
