@@ -72,6 +72,8 @@ export function screen(player, gestures) {
     };
     context.setTransform(scale, 0, 0, scale, 0, 0);
     if (themeCss) paint(context, box.picture, colours(themeCss, isDark));
+    // A copy of the figure has no other way to notice new pixels.
+    canvas.dispatchEvent(new Event('painted', { bubbles: true }));
     placeTargets(box.picture.places);
     overlay(
       marks,

@@ -4,6 +4,7 @@
  */
 import { h } from '../dom.js';
 import { liveFigure } from './figures.js';
+import { padPins } from './pin-layout.js';
 import { isFreshVisit } from './position.js';
 import { reachSectionOf } from './sections.js';
 import { SharedFigure } from './shared-figure.js';
@@ -26,6 +27,10 @@ export function enableInstructions() {
     const shared = new SharedFigure(placeholder, links);
     for (const link of links.filter(it => it.title)) makeButton(link, shared, placeholder);
   }
+
+  padPins();
+  addEventListener('resize', padPins);
+  addEventListener('toggle', padPins, { capture: true });
 
   // The browser may already have scrolled to a heading that the new slots have moved.
   const hasSlots = document.querySelector('.figure-slot');

@@ -2,6 +2,9 @@
  * Makes room for a figure wherever the text links to it. Each place is a slot: one beside the text
  * for a wide screen, and one below each linking paragraph for a narrow one. pins.css shows either
  * kind, and shared-figure.js moves the figure between them.
+ *
+ * A link comes on screen before the slot below it. That slot therefore shares a dock with its
+ * paragraph, in which it waits at the bottom of the screen while the paragraph slides out.
  */
 import { h } from '../dom.js';
 
@@ -13,6 +16,10 @@ const WIDE = `[data-figure], [data-rule], [data-case], .figure-slot:not(.repeat)
 /** A pin only includes these on its way to another link. */
 const CRAMPED = 'pre, .table-frame, .next-problem';
 const HEADINGS = 'h2, h3';
+/** A pin reaches this far above its first link, so that the picture comes on screen first. */
+const LEAD_PX = 160;
+/** It reaches further below its last link, because a figure's controls leave the screen last. */
+const TAIL_PX = 320;
 
 /**
  * Returns the figure's slots, of which the first is its own place in the text.
@@ -22,20 +29,36 @@ const HEADINGS = 'h2, h3';
 export function makeSlots(figure, links) {
   const home = figure.closest('.opening') ? openingSlot(figure) : slotAround(figure);
   const homeBlock = blockOf(home);
-  const neighbours = [homeBlock.previousElementSibling, homeBlock.nextElementSibling];
-  /** On a narrow screen, a lesson's ideas come between its opening and its text. */
-  const isAdjacent = (/** @type {Element} */ link) =>
-    homeBlock === home && neighbours.includes(blockOf(link));
-
-  const distant = links.filter(link => !isAdjacent(link));
-  // Beside a prediction, the paragraph after it would give away the answer.
-  const hasPrediction = figure.querySelector('[data-figure] > blockquote');
-  if (distant.length === 0 && hasPrediction) return [home];
-
   const linking = new Set(links.map(blockOf));
-  const sides = spans(homeBlock, linking).flatMap(pin);
-  const paragraphs = new Set(distant.map(link => link.closest('li') ?? blockOf(link)));
-  return [home, ...sides, ...[...paragraphs].map(repeatBelow)];
+
+  // Right beside a prediction, the paragraph after it would give away the answer.
+  const hasPrediction = figure.querySelector('[data-figure] > blockquote');
+  const next = homeBlock.nextElementSibling;
+  if (hasPrediction && next && linking.has(next)) next.classList.add('after-prediction');
+
+  const slots = new Set([home, ...spans(homeBlock, linking).flatMap(pin)]);
+  for (const paragraph of new Set(links.map(link => link.closest('li') ?? blockOf(link)))) {
+    slots.add(slotBelow(paragraph, slots));
+  }
+  return [...slots];
+}
+
+/** Pads each pin's text, so that the figure is beside a link at either edge of the screen. */
+export function padPins() {
+  for (const text of document.querySelectorAll('div')) {
+    if (!text.matches('.pin-text')) continue;
+
+    const links = [...text.querySelectorAll('a[data-shows]')];
+    const lines = links.flatMap(link => [...link.getClientRects()]);
+    if (lines.length === 0) continue;
+
+    const { top, bottom } = text.getBoundingClientRect();
+    const { paddingTop, paddingBottom } = getComputedStyle(text);
+    const above = lines[0].bottom - top - parseFloat(paddingTop);
+    const below = bottom - parseFloat(paddingBottom) - lines[lines.length - 1].top;
+    text.style.setProperty('--lead', `${Math.max(0, LEAD_PX - above)}px`);
+    text.style.setProperty('--tail', `${Math.max(0, TAIL_PX - below)}px`);
+  }
 }
 
 /** @param {HTMLElement} figure */
@@ -53,11 +76,24 @@ function slotAround(figure) {
   return slot;
 }
 
-/** @param {Element} paragraph */
-function repeatBelow(paragraph) {
-  const slot = h('div', { className: 'figure-slot repeat' });
-  if (paragraph.matches('li')) paragraph.append(slot);
-  else paragraph.after(slot);
+/** @param {Element} paragraph @param {Set<HTMLElement>} slots The figure's slots so far. */
+function slotBelow(paragraph, slots) {
+  const { previousElementSibling: previous, nextElementSibling: next } = paragraph;
+  const home = [...slots].find(slot => slot === next);
+  const slot = home ?? h('div', { className: 'figure-slot repeat' });
+  // A figure right above the paragraph is still on screen when the link arrives.
+  const followsFigure = [...slots].some(it => it === previous || it === previous?.lastChild);
+
+  if (paragraph.matches('li')) {
+    paragraph.append(slot);
+    paragraph.classList.toggle('dock', !followsFigure);
+  } else if (followsFigure) {
+    paragraph.after(slot);
+  } else {
+    const dock = h('div', { className: 'dock' });
+    paragraph.replaceWith(dock);
+    dock.append(paragraph, slot);
+  }
   return slot;
 }
 

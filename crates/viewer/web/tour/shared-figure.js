@@ -7,6 +7,10 @@ import { makeSlots } from './pin-layout.js';
 import { sectionStyles } from './sections.js';
 
 const PAGE_STYLES = 'head :is(link[rel=stylesheet], style)';
+/** A slot only sticks within this distance of the screen, so a jump finds it in its own place. */
+const NEAR_PX = 400;
+/** Snapshots catch up once the figure has been still for this long. */
+const STILL_MS = 100;
 
 export class SharedFigure {
   /** Holds the placeholder, and then the live figure that replaces it. */
@@ -26,12 +30,20 @@ export class SharedFigure {
     for (const slot of slots) {
       slot.dataset.slotFor = placeholder.dataset.figure;
       slot.addEventListener('click', () => this.#moveTo(slot));
+      slot.parentElement?.addEventListener('focusin', () => this.#uncoverFocus(slot));
     }
 
     holdLinksInPlace(this.carrier, links);
     this.#follow();
-    const resizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()));
+    const resizes = new ResizeObserver(() => {
+      this.#measure();
+      requestAnimationFrame(() => this.#resized());
+    });
     resizes.observe(this.carrier);
+    whenRedrawn(this.carrier, () => {
+      this.#measure();
+      this.#refreshSnapshots();
+    });
     for (const type of ['scroll', 'resize']) addEventListener(type, () => this.#follow());
     addEventListener('toggle', () => this.#follow(), { capture: true });
     addEventListener('beforeprint', () => this.#moveTo(slots[0]));
@@ -49,8 +61,46 @@ export class SharedFigure {
 
   /** A prediction above the figure's frame may stay out of view. */
   reveal() {
-    const frame = this.carrier.querySelector(':is(.stage, .chat) > .frame') ?? this.carrier;
-    frame.scrollIntoView({ block: 'nearest' });
+    // The browser would scroll to where the figure is stuck, instead of where it belongs.
+    this.#current.classList.remove('near');
+    frameOf(this.carrier).scrollIntoView({ block: 'nearest' });
+    this.#markNearSlots();
+  }
+
+  /**
+   * The browser doesn't scroll to a control that a stuck slot covers or crops.
+   * @param {HTMLElement} slot
+   */
+  #uncoverFocus(slot) {
+    const focused = slot.parentElement?.querySelector(':focus-visible');
+    if (!focused || !slot.matches('.dock > *, .side') || !slot.checkVisibility()) return;
+
+    const isCropped = this.carrier.getBoundingClientRect().top < slot.getBoundingClientRect().top;
+    if (slot.contains(focused) && isCropped) this.reveal();
+    focused.scrollIntoView({ block: 'nearest' });
+  }
+
+  #markNearSlots() {
+    for (const slot of this.#snapshots.keys()) {
+      const top = slot.parentElement?.getBoundingClientRect().top ?? 0;
+      slot.classList.toggle('near', top < innerHeight + NEAR_PX);
+    }
+  }
+
+  /** Tells pins.css where the picture is, which it takes to be the figure's tallest part. */
+  #measure() {
+    const { top, height } = this.carrier.getBoundingClientRect();
+    const boxes = [...frameOf(this.carrier).children].map(part => part.getBoundingClientRect());
+    const [picture] = boxes.toSorted((first, second) => second.height - first.height);
+    if (height === 0) return;
+
+    // A placeholder's image may not be laid out yet.
+    const pictureTop = picture?.height ? picture.top - top : 0;
+    for (const { style } of this.#snapshots.keys()) {
+      style.setProperty('--figure-height', `${height}px`);
+      style.setProperty('--picture-top', `${pictureTop}px`);
+    }
+    this.#current.style.setProperty('--height', `${height}px`);
   }
 
   #shownSlots() {
@@ -58,6 +108,8 @@ export class SharedFigure {
   }
 
   #follow() {
+    this.#markNearSlots();
+
     const { top, bottom } = this.carrier.getBoundingClientRect();
     const isWhole = top >= -1 && bottom <= innerHeight + 1;
     const hasFocus = this.carrier.contains(document.activeElement);
@@ -76,8 +128,15 @@ export class SharedFigure {
     const left = this.#current;
     left.style.setProperty('--height', `${this.carrier.offsetHeight}px`);
 
+    const { top, bottom } = slot.getBoundingClientRect();
     this.#current = slot;
     slot.prepend(this.carrier);
+    this.#measure();
+
+    // The figure may have changed its height since it was here, and the text below is in view.
+    const shift = slot.getBoundingClientRect().bottom - bottom;
+    const isAboveText = top < 0 && bottom > 0 && bottom < innerHeight && !slot.matches('.pin > *');
+    if (isAboveText && shift !== 0) scrollBy(0, shift);
     this.#updateSnapshots();
   }
 
@@ -89,16 +148,21 @@ export class SharedFigure {
     }
   }
 
-  #resized() {
-    const height = this.carrier.offsetHeight;
-    for (const [slot, snapshot] of this.#snapshots) {
-      // A snapshot may still show the placeholder.
+  #refreshSnapshots() {
+    for (const snapshot of this.#snapshots.values()) {
       if (!snapshot.hidden) copyInto(snapshot, this.carrier);
+    }
+  }
 
+  #resized() {
+    // A snapshot may still show the placeholder.
+    this.#refreshSnapshots();
+
+    const height = this.carrier.offsetHeight;
+    for (const slot of this.#snapshots.keys()) {
       // A slot further down can change its height without moving what the reader sees.
       const isAhead = slot.getBoundingClientRect().top > innerHeight;
-      const isFree = slot === this.#current || isAhead;
-      if (isFree && height > 0) slot.style.setProperty('--height', `${height}px`);
+      if (isAhead && height > 0) slot.style.setProperty('--height', `${height}px`);
     }
   }
 }
@@ -144,6 +208,24 @@ function holdLinksInPlace(carrier, links) {
   for (const control of [carrier, ...links]) {
     for (const type of ['click', 'focusin']) control.addEventListener(type, release);
   }
+}
+
+/** @param {HTMLElement} carrier @param {() => void} act */
+function whenRedrawn(carrier, act) {
+  let timer = 0;
+  const wait = () => {
+    clearTimeout(timer);
+    timer = setTimeout(act, STILL_MS);
+  };
+
+  new MutationObserver(wait).observe(carrier, { subtree: true, childList: true, attributes: true });
+  carrier.addEventListener('painted', wait);
+}
+
+/** The figure or its placeholder, without a live prediction. @param {HTMLElement} carrier */
+function frameOf(carrier) {
+  const frame = carrier.querySelector(':is(.stage, .chat) > .frame');
+  return frame ?? carrier.firstElementChild ?? carrier;
 }
 
 /** @param {HTMLElement[]} slots @param {number} y */
