@@ -4,13 +4,13 @@
  */
 
 const CONTROLS_MAX = 3;
-/** A figure is with its sentence if this many pixels of its height are on screen. */
+/** A figure is near a plain sentence if this many pixels of its height are on screen. */
 const VISIBLE_MIN = 150;
-/**
- * On a phone, the rest of a long paragraph can push the figure off the screen when its link is at a
- * quarter or three quarters of the height. It may then be this many pixels, or two lines, away.
- */
-const OFF_SCREEN_MAX = 56;
+/** A figure is with a link if its whole picture, or this many pixels of it, are in sight. */
+const PICTURE_MIN = 120;
+/** How far a link at an edge of the screen is from that edge. */
+const EDGE = 4;
+const PAINT_FRAMES = 60;
 /** Pressing an instruction brings this fraction of the figure, or of the screen, into view. */
 const REVEALED_MIN = 0.8;
 
@@ -73,10 +73,13 @@ function visibleControls(figure) {
 }
 
 export async function openingControls() {
-  const opening = document.querySelector('.opening');
-  await until(() => opening.querySelector('.unused, .not-loaded'));
+  const opening = document.querySelector('.opening, [data-quiz]');
+  await until(() => opening.querySelector('.unused, .not-loaded, .case'));
   await frames(2);
-  let most = visibleControls(opening);
+  // The test opens with its first case, and with whatever else it has on the first screen.
+  const isLater = control =>
+    control.closest('[data-quiz]') && !control.closest('.case') && pixelsOnScreen(control) <= 0;
+  let most = visibleControls(opening).filter(control => !isLater(control));
 
   // A story plays by itself, so each of its paragraphs is part of the opening.
   const { player } = opening.querySelector('.stage') ?? {};
@@ -121,26 +124,85 @@ async function pressInstruction(link, carrier) {
   return pixelsOnScreen(frame) < needed ? [`${quoted(link)} acts out of sight`] : [];
 }
 
+function isBlank(canvas) {
+  const sample = new OffscreenCanvas(32, 32).getContext('2d');
+  sample.drawImage(canvas, 0, 0, 32, 32);
+  return sample.getImageData(0, 0, 32, 32).data.every(value => value === 0);
+}
+
+/** Whether enough of a slot's picture is neither cropped, covered nor off the screen. */
+function showsPicture(slot) {
+  const snapshot = slot.querySelector(':scope > .snapshot:not([hidden])');
+  const figure = (snapshot?.shadowRoot ?? slot).querySelector('.carrier > *');
+  if (!figure?.checkVisibility() || all('canvas', figure).some(isBlank)) return false;
+
+  const parts = [...(figure.querySelector(':scope > .frame') ?? figure).children];
+  const boxes = parts.map(part => part.getBoundingClientRect());
+  const [{ x, width, top, bottom }] = boxes.toSorted((one, other) => other.height - one.height);
+
+  const STEP = 4;
+  let pixels = 0;
+  for (let y = Math.max(top, 0); y < Math.min(bottom, innerHeight); y += STEP) {
+    if (slot.contains(document.elementFromPoint(x + width / 2, y))) pixels += STEP;
+  }
+  return pixels > 0 && pixels >= Math.min(PICTURE_MIN, bottom - top - STEP);
+}
+
+/** Whether a slot lies over the middle of each line of the link that is on screen. */
+function isCovered(link, slots) {
+  const points = [...link.getClientRects()].map(it => [it.x + it.width / 2, it.y + it.height / 2]);
+  const hits = points.map(point => document.elementFromPoint(...point)).filter(Boolean);
+  return hits.length > 0 && hits.every(hit => slots.some(slot => slot.contains(hit)));
+}
+
+/** A figure that has just loaded takes a moment to paint, and so does its snapshot. */
+async function hasPicture(slots) {
+  for (let frame = 0; frame < PAINT_FRAMES; frame++) {
+    if (slots.some(showsPicture)) return true;
+    await frames(1);
+  }
+  return false;
+}
+
+/** Moves a link across the screen, and returns the first thing that is wrong. */
+async function followLink(link, slots) {
+  const { height } = link.getBoundingClientRect();
+  const lineHeight = link.getClientRects()[0].height;
+  // At an edge, only the link's first or last line is on screen.
+  const bottomEdge = (innerHeight - EDGE - lineHeight) / innerHeight;
+  const topEdge = (EDGE + lineHeight - height) / innerHeight;
+  const places = [
+    ['the bottom edge', bottomEdge], ['three quarters', 0.75], ['the middle', 0.5],
+    ['a quarter', 0.25], ['the top edge', topEdge],
+  ];
+
+  for (const [place, fraction] of places) {
+    await scrollTo(link, fraction);
+    // A docked figure comes on screen ahead of its paragraph, which then can't be seen yet.
+    if (isCovered(link, slots)) {
+      if (fraction !== bottomEdge) return `is covered by its figure at ${place}`;
+    } else if (!(await hasPicture(slots))) {
+      return `is on screen without its figure at ${place}`;
+    }
+  }
+
+  await scrollTo(link, bottomEdge);
+  link.focus({ focusVisible: true });
+  await frames(2);
+  if (link !== document.activeElement) return undefined;
+  if (pixelsOnScreen(link) <= 0 || isCovered(link, slots)) return 'has the focus out of sight';
+  return (await hasPicture(slots)) ? undefined : 'has the focus without its figure';
+}
+
 export async function linksToFigures() {
   const wrong = [];
   for (const link of all('a[data-shows]')) {
     link.closest('details')?.setAttribute('open', '');
     const slots = all(`[data-slot-for="${link.dataset.shows}"]`);
     const carrier = slots.map(slot => slot.querySelector(':scope > .carrier')).find(Boolean);
-    const shown = () =>
-      slots.flatMap(it => all(':scope > *', it)).filter(it => it.checkVisibility());
 
-    // A figure beside the text must be there wherever the sentence is.
-    const pin = link.closest('.pin');
-    const isBeside = pin && getComputedStyle(pin).display === 'grid';
-    let isAlone = false;
-    for (const fraction of [0.25, 0.75, 0.5]) {
-      await scrollTo(link, fraction);
-      const needed = isBeside || fraction === 0.5 ? VISIBLE_MIN : -OFF_SCREEN_MAX;
-      isAlone ||= !shown().some(figure => pixelsOnScreen(figure) >= needed);
-    }
-
-    if (isAlone) wrong.push(`${quoted(link)} is on screen without its figure`);
+    const problem = await followLink(link, slots);
+    if (problem) wrong.push(`${quoted(link)} ${problem}`);
     else if (link.role === 'button') wrong.push(...(await pressInstruction(link, carrier)));
   }
   return wrong;

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { browser } from './browser.js';
-import { PAGES, TOUR, readPage } from './tour-assets.js';
-import { figure, find, violations } from './tour-reader.js';
+import { LESSONS, TOUR, readPage } from './tour-assets.js';
+import { figure, find, press, violations } from './tour-reader.js';
 
 const DESKTOP = [1280, 800];
 const PHONE = [390, 844];
@@ -18,10 +18,14 @@ const CHECKS = ['openingControls', 'linksToFigures', 'plainInstructions', 'secti
 
 const AUDIT = readFileSync(new URL('instruction-audit.js', import.meta.url), 'utf8');
 const chosen = process.env.SPLITBRAIN_LESSONS?.split(',').map(name => `${name}.html`);
-const lessons = chosen ?? PAGES.filter(name => readPage(name).includes('<div class="opening">'));
+const lessons = chosen ?? [...LESSONS, 'what-broke.html'];
 
 let page;
+let directory;
 before(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'splitbrain-instructions-'));
+  symlinkSync(fileURLToPath(new URL('assets', TOUR)), join(directory, 'assets'));
+
   page = await browser();
   // A reader who returns gets the controls that they have earned, so every visit must be the first.
   const source = "if (window === top && location.protocol === 'file:') localStorage.clear()";
@@ -30,12 +34,24 @@ before(async () => {
   const features = [{ name: 'prefers-reduced-motion', value: 'reduce' }];
   await page.send('Emulation.setEmulatedMedia', { features });
 });
-after(() => page?.close());
+after(async () => {
+  await page?.close();
+  rmSync(directory, { recursive: true });
+});
 
 async function open(url, size) {
   await page.size(...size);
   await page.leave();
   await page.open(url.href);
+}
+
+/** A copy of a page with one change. */
+function edited(name, text, replacement) {
+  const html = readPage(name);
+  assert.ok(html.replace(text, replacement) !== html, `the page lacks ${text}`);
+  const file = join(directory, name);
+  writeFileSync(file, html.replace(text, replacement));
+  return pathToFileURL(file);
 }
 
 /** What is wrong with a page at one size. */
@@ -115,6 +131,29 @@ if (!chosen) describe('a shared figure', () => {
     });
   }
 
+  it('holds still while its paragraph slides out, and never moves the text', async () => {
+    await open(new URL('redis.html', TOUR), PHONE);
+    await page.run(`${find('.dock')}.scrollIntoView()`);
+    await page.until(find('.dock .scene'));
+
+    const tops = [];
+    for (const y of [640, 560, 480, 400, 480, 640]) {
+      await page.run(`scrollBy(0, ${find('.dock')}.getBoundingClientRect().top - ${y})`);
+      await page.settle();
+      const [text, picture] = await page.run(`['.dock > p', '.dock .scene']
+        .map(it => Math.round(document.querySelector(it).getBoundingClientRect().top))`);
+      assert.ok(Math.abs(text - y) <= 1, `the text is at ${text}, not at ${y}`);
+      tops.push(picture);
+    }
+    assert.ok(Math.max(...tops) - Math.min(...tops) <= 1, `the picture is at ${tops}`);
+
+    // The menu is above the picture, so it is still rolled up.
+    await page.run(`${find('.dock select')}.focus({ focusVisible: true })`);
+    await page.frame();
+    assert.ok(await page.run(`(({ x, y }) => document.elementFromPoint(x + 9, y + 9))(
+      document.activeElement.getBoundingClientRect()) === document.activeElement`));
+  });
+
   for (const size of [DESKTOP, PHONE]) {
     it(`leaves a linked heading at the top at ${size.join('x')}`, async () => {
       await open(new URL('#elections', raft), size);
@@ -126,46 +165,92 @@ if (!chosen) describe('a shared figure', () => {
   }
 });
 
-if (!chosen) describe('the check', () => {
-  let directory;
-  before(() => {
-    directory = mkdtempSync(join(tmpdir(), 'splitbrain-instructions-'));
-    symlinkSync(fileURLToPath(new URL('assets', TOUR)), join(directory, 'assets'));
-  });
-  after(() => rmSync(directory, { recursive: true }));
+if (!chosen) describe('a task', () => {
+  const doneTasks = () => page.run("Object.keys(localStorage).filter(it => it.includes('task/'))");
+  const carrierOf = name => find(`[data-slot-for="${name}"] > .carrier`);
 
-  /** The Raft lesson with one mistake. */
-  function damaged(text, replacement) {
-    const html = readPage('raft.html');
-    assert.ok(html.replace(text, replacement) !== html, `the page lacks ${text}`);
-    const file = join(directory, 'raft.html');
-    writeFileSync(file, html.replace(text, replacement));
-    return pathToFileURL(file);
+  /** The `steps` meet the goal. The reader's `idle` clicks don't meet it anew, but `own` do. */
+  const DEMONSTRATIONS = {
+    simulated: {
+      lesson: 'consensus', name: 'stuck-vote', steps: 'Step 3; Restart S2; Play',
+      idle: ['Undo'], own: ['Restart S2'],
+    },
+    recorded: {
+      lesson: 'sql-races', name: 'recorded-sql-last-seat',
+      steps: 'Run Alice; Run Bob; '.repeat(4).slice(0, -2),
+      idle: ['Run Alice'], own: ['Undo', 'Run Bob'],
+    },
+    chat: {
+      lesson: 'time', name: 'chat/arrival',
+      steps: 'Task 1; Post in Tokyo; Deliver Sure! to Lima; Deliver Lunch? to Lima',
+      idle: ['Post in Paris'],
+      own: ['Start over', 'Post in Tokyo', 'Deliver Sure! to Lima', 'Deliver Lunch? to Lima'],
+    },
+  };
+
+  for (const [kind, { lesson, name, steps, idle, own }] of Object.entries(DEMONSTRATIONS)) {
+    it(`of a ${kind} figure is solved by the reader, and not by an instruction`, async () => {
+      const link = find(`[data-shows="${name}"]`);
+      const carrier = carrierOf(name);
+      const isStill = `!${link}.ariaBusy && !${carrier}.querySelector('[aria-busy=true]')
+        && !${carrier}.firstChild.player?.isPlaying`;
+      const click = async names => {
+        for (const control of names) {
+          await press(page, carrier, control);
+          await page.until(isStill);
+        }
+      };
+
+      const title = new RegExp(`(?<=<a data-shows="${name}" title=")[^"]+`);
+      await open(edited(`${lesson}.html`, title, steps), DESKTOP);
+      await press(page, `${link}.parentElement`, await page.run(`${link}.textContent`));
+      await page.until(isStill);
+      assert.equal(await page.run(`${link}.nextElementSibling.textContent`), '');
+      await click(idle);
+      assert.deepEqual(await doneTasks(), []);
+      assert.doesNotMatch(await page.run(`${carrier}.innerText`), /✓ Done/);
+
+      await click(own);
+      assert.equal((await doneTasks()).length, 1);
+    });
   }
+});
 
+if (!chosen) describe('the check', () => {
   const style = css => ['<body', `<style>${css}</style><body`];
   const steps = title => [/(?<=<a data-shows="[^"]+" title=")[^"]+/, title];
   const prose = text => ['<h2 id="sources">', `<p>${text}</p>$&`];
   const unpinned = '.pin-text { padding-top: 900px } .figure-slot { position: static !important }';
-  // The figure is then only in view while its link is in the upper half of the screen.
-  const pushedDown = 'p:has(+ .repeat) { padding-bottom: 200px }';
+  const undocked = '.dock > .figure-slot { position: static !important }';
+  const withoutTail = '.pin-text { padding-bottom: 0 !important }';
+  const overgrown = '.dock { --peek: 400px !important }';
+  const deafToFocus = '.dock * { scroll-margin: 0 !important }';
   const extraButtons = ['<div class="opening">', `$&${'<button>More</button>'.repeat(3)}`];
 
   const MISTAKES = [
     ['openingControls', DESKTOP, extraButtons, /opens with \d controls/],
     ['linksToFigures', DESKTOP, style(unpinned), /without its figure/],
     ['linksToFigures', PHONE, style('.repeat { display: none }'), /without its figure/],
-    ['linksToFigures', PHONE, style(pushedDown), /is on screen without/],
+    ['linksToFigures', PHONE, style(undocked), /without its figure at the bottom edge/, 'redis'],
+    ['linksToFigures', DESKTOP, style(withoutTail), /without its figure at the top edge/],
+    ['linksToFigures', PHONE, style(overgrown), /covered by its figure at three quarters/],
+    ['linksToFigures', PHONE, style(deafToFocus), /has the focus out of sight/],
     ['linksToFigures', DESKTOP, steps('Start over'), /changes nothing/],
     ['linksToFigures', DESKTOP, steps('Click a server to = Dance'), /doesn't offer “Dance”/],
     ['plainInstructions', PHONE, prose('That is all. Now drag the leader.'), /near “Now drag/],
     ['plainInstructions', PHONE, prose('Cut off Frankfurt in the figure.'), /near “Cut off/],
     ['sectionControls', PHONE, prose('<b data-from="sources"></b>'), /waits for #sources/],
   ];
-  for (const [check, size, [text, replacement], complaint] of MISTAKES) {
+  for (const [check, size, [text, replacement], complaint, lesson = 'raft'] of MISTAKES) {
     it(`reports ${complaint.source} at ${size.join('x')}`, async () => {
-      const wrong = await audit(damaged(text, replacement), size, [check]);
+      const wrong = await audit(edited(`${lesson}.html`, text, replacement), size, [check]);
       assert.match(wrong.join('\n'), complaint);
     });
   }
+
+  it('counts the controls that “What broke?” shows on its first screen', async () => {
+    const url = edited('what-broke.html', ...style('.case .picture { display: none }'
+      + ' .first-case { min-height: 0 !important }'));
+    assert.match((await audit(url, DESKTOP, ['openingControls'])).join(), /opens with \d controls/);
+  });
 });
