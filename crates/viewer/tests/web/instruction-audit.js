@@ -189,7 +189,7 @@ async function followLink(link, slots) {
   await scrollTo(link, bottomEdge);
   link.focus({ focusVisible: true });
   await frames(2);
-  if (link !== document.activeElement) return undefined;
+  if (link !== document.activeElement) return link.role === 'button' && 'cannot get the focus';
   if (pixelsOnScreen(link) <= 0 || isCovered(link, slots)) return 'has the focus out of sight';
   return (await hasPicture(slots)) ? undefined : 'has the focus without its figure';
 }

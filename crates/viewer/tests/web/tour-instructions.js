@@ -214,6 +214,19 @@ if (!chosen) describe('a task', () => {
       assert.equal((await doneTasks()).length, 1);
     });
   }
+
+  it('that an instruction solves shows its result, and can then be tried', async () => {
+    await open(new URL('raft-in-production.html', TOUR), DESKTOP);
+    const carrier = carrierOf('deposed-read');
+
+    await press(page, 'document', 'Turn on the check');
+    await page.until(`${carrier}.innerText.includes('Try it yourself')`);
+    assert.doesNotMatch(await page.run(`${carrier}.innerText`), /Turn the bug off|✓ Done/);
+    assert.deepEqual(await doneTasks(), []);
+
+    await press(page, carrier, 'Try it yourself');
+    await page.until(`${carrier}.innerText.includes('Turn the bug off')`);
+  });
 });
 
 if (!chosen) describe('the check', () => {

@@ -170,8 +170,10 @@ function taskButtons(tasks, next) {
     tasks.index + 1 === tasks.all.length ? 'Close' : tasks.wasDone ? 'Next task' : 'Skip';
   const onward = optionalButton(player, label, next, () => tasks.isActive);
   onward.className = 'onward';
+  const isOpen = () => tasks.isActive && !tasks.isDone && !tasks.showsDemonstration;
   return [
-    optionalButton(player, 'Hint', hint, () => tasks.isActive && !tasks.isGuided && !tasks.isDone),
+    optionalButton(player, 'Hint', hint, () => isOpen() && !tasks.isGuided),
+    optionalButton(player, 'Try it yourself', () => tasks.begin(), () => tasks.showsDemonstration),
     onward,
   ];
 }

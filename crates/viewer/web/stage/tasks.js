@@ -23,6 +23,8 @@ export class Tasks {
   actions = [];
   /** The situation in which the goals last held. */
   #solved = '';
+  /** The same, if an instruction in the text has met them. */
+  #demonstrated = '';
 
   /** @param {Gestures} gestures @param {() => Frame | undefined} frame */
   constructor(gestures, frame) {
@@ -50,6 +52,11 @@ export class Tasks {
   /** Whether the task's `then` is true of what the figure shows, which a later move can change. */
   get showsResult() {
     return this.isDone && this.#solved === this.#situation;
+  }
+
+  /** Whether the task's `then` is true, but not thanks to the reader. */
+  get showsDemonstration() {
+    return this.isActive && this.#demonstrated === this.#situation;
   }
 
   /** What the reader has to put back before the task can be done. It is empty if nothing is. */
@@ -88,6 +95,7 @@ export class Tasks {
     await player.reset();
     this.actions = solution(player.film, current);
     [this.isActive, this.isDone, this.hasHint] = [true, false, false];
+    this.#demonstrated = '';
     player.isInTask = startOf(current) < 0 && !player.isTurnBased;
     const first = this.actions.find(it => it.kind === 'tool');
     gestures.tool = first ? Math.max(0, toolFor(tools(player), first)) : 0;
@@ -123,11 +131,14 @@ export class Tasks {
     if (!this.current || this.showsResult || player.waiting || player.isJudging) return;
     const texts = () => this.frame()?.shapes.flatMap(it => (it.op === 'text' ? it.text : [])) ?? [];
     const isMet = !this.reminder && isDone(player, this.current, texts);
-    if (!this.done.check(this.index, isMet)) return;
-
-    this.isDone = true;
-    this.#solved = this.#situation;
-    player.changed();
+    if (this.done.check(this.index, isMet)) {
+      this.isDone = true;
+      [this.#solved, this.#demonstrated] = [this.#situation, ''];
+      player.changed();
+    } else if (isMet && this.#demonstrated !== this.#situation) {
+      this.#demonstrated = this.#situation;
+      player.changed();
+    }
   }
 }
 
@@ -139,7 +150,8 @@ export function taskText(tasks) {
     const { isActive, isDone, wasDone, showsResult, isGuided, hasHint, current, index } = tasks;
     const advice = tasks.coach.advise(isGuided && !isDone ? current : undefined);
     const reminder = isActive ? tasks.reminder : '';
-    const state = [isActive, isDone, wasDone, showsResult, hasHint, index, advice, reminder].join();
+    const results = [isDone, wasDone, showsResult, tasks.showsDemonstration];
+    const state = [isActive, ...results, hasHint, index, advice, reminder].join();
     if (state === shown) return;
     shown = state;
     box.hidden = !isActive;
@@ -147,6 +159,7 @@ export function taskText(tasks) {
     box.classList.toggle('guided', isGuided);
     if (!isActive) return;
     if (showsResult) return fill(box, h('p', null, h('b', null, '✓ Done. '), marked(current.then)));
+    if (tasks.showsDemonstration) return fill(box, h('p', null, marked(current.then)));
 
     const lead = wasDone && h('b', null, doneEarlier());
     const hints = hasHint && !isDone ? tasks.actions.map(it => describe(tasks.player, it)) : [];
