@@ -1,6 +1,8 @@
 //! Networks, secrets and the other settings of a service, as its own processes see them.
 
-use super::Project;
+use std::process::Command;
+
+use super::{Project, SPLITBRAIN, told};
 
 const VISITOR: &str = "clients.visitor.requests = [{ get = '{probe}/passwd', expect = 200 }]\n";
 /// `site` serves its hostname. `probe` only serves once its script has succeeded.
@@ -350,4 +352,27 @@ machines.probe.env.LOGINS = '{cache.password} {db.user}'";
     }
 
     project.sim("", 0, &["passed"]);
+}
+
+#[test]
+fn the_path_of_the_shell_only_outdates_a_setup_that_has_a_host_program() {
+    let compose = "services: { probe: { image: box, command: httpd -f -h /etc, expose: ['80'] } }";
+
+    for (name, step, is_outdated) in [("box", "", false), ("host", "setup.step = 'true'\n", true)] {
+        let name = format!("path-{name}");
+        let project = Project::new(&name, compose, &["probe"], &format!("{step}{VISITOR}"));
+        let sim = |path: &str| {
+            let mut sim = Command::new(SPLITBRAIN);
+            sim.args(["sim", "system.toml", "--seed", "0"]).current_dir(&project.here);
+            sim.env("PATH", path).env("XDG_CACHE_HOME", project.here.with_extension("cache"));
+            told(sim.env("SPLITBRAIN_ENGINE", "none").env_remove("SPLITBRAIN_NO_SETUP_CACHE"))
+        };
+
+        let path = std::env::var_os("PATH").unwrap_or_default().display().to_string();
+        assert_eq!(sim(&path).0, 0);
+
+        let (status, text) = sim(&format!("{path}:/opt/tools"));
+        assert_eq!(status, 0, "{text}");
+        assert_eq!(text.contains("$PATH changed"), is_outdated, "{text}");
+    }
 }

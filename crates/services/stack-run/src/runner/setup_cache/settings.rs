@@ -83,7 +83,15 @@ impl Settings {
         settings.add("the date", &system.date);
         settings.add("`recovery`", &system.recovery);
         settings.add_environment(system);
-        settings.add("the search path", &installed.path);
+
+        // A container inherits nothing from the user's shell.
+        let is_on_host = |it: &Program| it.container.is_none() && it.builtin.is_none();
+        if programs.iter().any(|id| is_on_host(&system.programs[*id])) {
+            for name in VARIABLES {
+                settings.add(&format!("${name}"), &env::var_os(name));
+            }
+            settings.add("the search path", &installed.path);
+        }
         settings
     }
 
@@ -132,9 +140,7 @@ impl Settings {
 
     /// Adds what machines inherit from this process.
     fn add_environment(&mut self, system: &System) {
-        for name in VARIABLES.into_iter().chain(["TMPDIR"]) {
-            self.add(&format!("${name}"), &env::var_os(name));
-        }
+        self.add("$TMPDIR", &env::var_os("TMPDIR"));
         let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
         self.add("the umask", &status.lines().find(|line| line.starts_with("Umask:")));
         self.add(KERNEL, &fs::read_to_string("/proc/version").ok());
