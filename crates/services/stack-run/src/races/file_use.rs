@@ -47,17 +47,14 @@ impl FileUses {
             return self.is_filled_by_reads(place) || has_such_name && !self.is_worked_on(place);
         }
 
-        // An error log may only be written once something disturbs the system.
-        let own_name = place.file_name().unwrap_or_default().to_string_lossy();
-        if has_such_name && sounds_like_bookkeeping(&own_name) {
-            return true;
-        }
-
         // It has a generated name, so it is like the others in its directory.
         let is_neighbor = |known: &&PathBuf| known.parent() == place.parent();
         let neighbors = Vec::from_iter(self.changes.keys().filter(is_neighbor));
         let is_in_cache = neighbors.len() > 1 && neighbors.iter().all(|it| self.is_cached(it));
-        let is_among_data = neighbors.iter().any(|known| self.is_worked_on(known));
+
+        // An error log may first be written in a trial, beside data with other kinds of names.
+        let is_alike = |known: &Path| is_named_like_log(known) || !is_named_like_log(place);
+        let is_among_data = neighbors.iter().any(|it| self.is_worked_on(it) && is_alike(it));
         has_such_name && !is_among_data || is_in_cache
     }
 
@@ -88,6 +85,10 @@ impl FileUses {
         self.read.contains(place)
             && changes.all(|it| it.0 == Writer::Write && it.1 != Change::CreatedWithCookie)
     }
+}
+
+fn is_named_like_log(place: &Path) -> bool {
+    sounds_like_bookkeeping(&place.file_name().unwrap_or_default().to_string_lossy())
 }
 
 #[cfg(test)]
@@ -142,6 +143,10 @@ mod tests {
         uses.note_read("logs/1.json".into());
         assert!(!uses.is_bookkeeping("logs/2.json".as_ref(), true));
         assert!(uses.is_bookkeeping("logs/error.log".as_ref(), true));
+
+        uses.note_change("logs/1.log".as_ref(), Write, Created);
+        uses.note_read("logs/1.log".into());
+        assert!(!uses.is_bookkeeping("logs/2.log".as_ref(), true));
     }
 
     #[test]

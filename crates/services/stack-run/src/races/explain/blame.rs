@@ -8,7 +8,7 @@ use splitbrain_stack_model::protocol::{CallClass, DataEffect, Resource};
 
 use super::{conflict, differs_only_in_reads, last_write};
 use crate::races::compare::Difference;
-use crate::races::facts::FactKind;
+use crate::races::facts::{FactKind, Subject};
 use crate::races::trial::{A, B, Trial};
 use crate::record::footprint::target;
 use crate::record::{Call, Record};
@@ -96,8 +96,8 @@ fn stale_write(record: &Record, trial: &Trial, difference: &Difference) -> Optio
     let rival = first_write(1 - side, table).filter(|rival| *rival > read)?;
     let write = first_write(*side, table).filter(|write| write >= held)?;
 
-    let (_, damaged) =
-        difference.subjects.first().filter(|(kind, _)| *kind <= FactKind::Deleted)?;
+    let is_in_table = |(kind, _): &&Subject| *kind <= FactKind::Duplicate;
+    let (_, damaged) = difference.subjects.first().filter(is_in_table)?;
     let damage = first_write(*side, damaged.split('.').next()?);
     damage.is_none_or(|damage| write < damage).then_some([write, read, rival])
 }
