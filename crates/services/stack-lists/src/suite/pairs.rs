@@ -38,9 +38,11 @@ impl Pair {
             let is_twin = write.route == request.route && write.objects != request.objects;
             let is_candidate =
                 write.is_usable && write.is_write && is_seen && (is_rejected || is_twin);
-            is_candidate
-                && !request.needs.contains(position)
-                && are_related(requests, write, request)
+            let is_related = || {
+                are_related(requests, write, request)
+                    || is_twin && have_same_parent(requests, write, request)
+            };
+            is_candidate && !request.needs.contains(position) && is_related()
         };
         let first = (second.saturating_sub(WINDOW)..second).rev().find(is_first)?;
 
@@ -65,6 +67,14 @@ fn are_related(requests: &[Linked], first: &Linked, second: &Linked) -> bool {
         second.objects.contains(need) || !second.objects.is_disjoint(&requests[*need].needs)
     };
     is_same_user || first.needs.iter().any(is_shared)
+}
+
+/// Whether their objects belong to the same one, like two invoices of a business.
+fn have_same_parent(requests: &[Linked], first: &Linked, second: &Linked) -> bool {
+    first.objects.iter().any(|one| {
+        let parents = &requests[*one].objects;
+        second.objects.iter().any(|other| !requests[*other].objects.is_disjoint(parents))
+    })
 }
 
 /// What a pair's session has to achieve, if its second write gets this status. One route may have

@@ -113,6 +113,24 @@ fn a_pair_that_is_accepted_is_another_kind_than_one_that_is_rejected() {
 }
 
 #[test]
+fn two_objects_of_one_parent_make_a_pair_without_any_user() {
+    let traffic = |parent: u8| {
+        [
+            r#"POST /shops => 201|{"id":1} => shops"#.to_owned(),
+            r#"POST /shops => 201|{"id":2} => shops"#.to_owned(),
+            r#"POST /shops/1/bills => 201|{"id":5} => bills"#.to_owned(),
+            format!(r#"POST /shops/{parent}/bills => 201|{{"id":6}} => bills"#),
+            "POST /bills/5/issue => 200 => bills".to_owned(),
+            "POST /bills/6/issue => 200 => bills".to_owned(),
+        ]
+    };
+    let name = "POST /bills/*/issue after POST /bills/*/issue";
+
+    assert_eq!(candidates(&traffic(1), name)[0], [0, 2, 3, 4, 5]);
+    assert!(candidates(&traffic(2), name).is_empty());
+}
+
+#[test]
 fn a_cookie_that_every_response_renews_still_comes_from_the_login() {
     let traffic = [
         "GET /login => 200|set-cookie: s=value1111|",

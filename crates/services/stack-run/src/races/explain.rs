@@ -315,6 +315,21 @@ fn overwrites_its_read(record: &Record, trial: &Trial) -> bool {
         || is_redis(write) && reads.any(|read| read.resource == write.resource && has_found(read))
 }
 
+/// Whether both sides run the same updates, but never with the same condition. A lock on its own
+/// row then doesn't protect either from the other.
+fn change_different_rows(record: &Record, trial: &Trial) -> bool {
+    let [one, other] = [A, B].map(|side| {
+        let calls = trial.calls_of(Some(side)).into_iter().map(|id| &record.calls[id]);
+        set_of(calls.filter(|call| call.may_write()).filter_map(|call| {
+            let text = call.text.to_lowercase();
+            Some((&call.kind, text.split_once(" where ")?.1.to_owned()))
+        }))
+    });
+
+    let is_shared = |kind| other.iter().any(|(other, _)| *other == kind);
+    one.iter().any(|(kind, _)| is_shared(*kind)) && one.is_disjoint(&other)
+}
+
 fn pattern_of_cut(trial: &Trial, difference: &Difference) -> Pattern {
     let Some(cut) = &trial.cut else { return Pattern::PARTIAL_WRITE };
     let is_lost = difference.id == RACE_SUCCESS;
@@ -405,6 +420,7 @@ fn pattern(record: &Record, pair: &Pair, trial: &Trial, difference: &Difference)
         _ if has_surplus(FactKind::Duplicate) => Pattern::CHECK_THEN_INSERT,
         _ if inserts_what_it_checked && is_same_row => pattern_of_insert(record, trial, difference),
         _ if inserts_what_it_checked => Pattern::WRITE_SKEW,
+        (PairKind::Neighbour, _) if change_different_rows(record, trial) => Pattern::WRITE_SKEW,
         _ if [FactKind::Inserted, FactKind::NewFile, FactKind::Called]
             .map(has_surplus)
             .contains(&true) =>
