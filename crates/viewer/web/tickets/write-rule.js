@@ -47,7 +47,7 @@ class RuleForm {
     this.rule = rule;
     this.editor = new Editor(rule, { onChange: () => this.#edited(), onSubmit: () => this.#run() });
     this.editor.text = savedDraft(rule.name);
-    this.editor.field.placeholder = 'your rule';
+    this.editor.field.placeholder = 'your rule, in Rust';
 
     const run = h(
       'button',
