@@ -41,6 +41,11 @@ export class Challenges {
     return this.#seen.has(this.current) || this.#isDone;
   }
 
+  /** A button that starts the challenge again, if only an instruction has met its goal. */
+  get again() {
+    return this.isMet && !this.#isDone && button('Try it yourself', () => this.open(this.#index));
+  }
+
   get #isDone() {
     return this.current !== EXPLORING && this.progress.has(this.#index);
   }
@@ -48,6 +53,7 @@ export class Challenges {
   /** @param {number} index */
   open(index) {
     this.#index = index % (this.#goals.length + 1);
+    this.lose(...this.#seen);
     this.#onOpen();
   }
 
@@ -62,7 +68,20 @@ export class Challenges {
   /** Nothing changes until `show`, so that it can wait for an animation. @param {string} key */
   meet(key) {
     this.#seen.add(key);
-    this.progress.add(this.#goals.findIndex(([it]) => it === key));
+    this.#check(key, true);
+  }
+
+  /**
+   * The setup for these goals is gone, so they count again even if an instruction has met them.
+   * @param {string[]} keys
+   */
+  lose(...keys) {
+    for (const key of keys) this.#check(key, false);
+  }
+
+  /** @param {string} key @param {boolean} isMet */
+  #check(key, isMet) {
+    this.progress.check(this.#goals.findIndex(([it]) => it === key), isMet);
   }
 
   show() {

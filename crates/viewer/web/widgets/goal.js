@@ -13,8 +13,14 @@ export class Goal {
     fill(this.mark, this.progress.summary);
   }
 
-  meet(part = 0) {
-    this.progress.add(part);
+  /**
+   * Call this after every change. A goal that an instruction has met must be lost before it counts.
+   * @param {boolean} isMet
+   * @param {{ part?: number, isShown?: boolean }} [options] The reader's win waits until `isShown`,
+   *   such as the end of an animation. Playing that again doesn't lose the goal.
+   */
+  check(isMet, { part = 0, isShown = true } = {}) {
+    if (isShown || !isMet || this.progress.isDemonstrating) this.progress.check(part, isMet);
     fill(this.mark, this.progress.summary);
   }
 }

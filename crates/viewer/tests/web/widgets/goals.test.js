@@ -104,20 +104,44 @@ for (const [name, goals] of Object.entries(SOLUTIONS)) {
 
 const stored = () => widget.page.run('Object.keys(localStorage)');
 
-/** An instruction that meets a goal, a part of its result, and the reader's own way to meet it. */
+/**
+ * An instruction that meets a goal, a part of its result, the steps that only repeat it, and the
+ * reader's own way to lose the goal and meet it again.
+ */
 const DEMONSTRATIONS = {
   content: [
     'Publish; Bob fetches; Tamper; Carol', 'a forgery',
-    [reach('the-name-checks-the-file'), 'Start over', ...FORGERY],
+    [], [reach('the-name-checks-the-file'), 'Start over', ...FORGERY],
   ],
-  ids: ['Challenge 2; UUIDv7; Take', 'one shard takes every insert', ['Take']],
-  indexes: ['Challenge 1; Slow shard 2; Log in Ann', 'a shard that had nothing', ['Log in Ann']],
-  liar: ['Tell S3: Bob; Send', 'You sold the ticket twice', ['Send']],
-  windows: ['Event = on; Allowed = 110', 'Fast, and right in the end', ['Event', 'Event']],
+  gossip: [
+    'Loss = 50; Spread', 'although 50%',
+    ['Spread'], [slide('[name=loss]', 0.1), slide('[name=loss]', 0.62)],
+  ],
+  ids: [
+    'Challenge 2; UUIDv7; Take', 'one shard takes every insert',
+    ['Take'], ['Try it yourself', 'UUIDv7', 'Take'],
+  ],
+  indexes: [
+    'Challenge 1; Slow shard 2; Log in Ann', 'a shard that had nothing',
+    ['Log in Ann', 'Global index', 'Global index', 'Log in Ann'],
+    ['Slow shard 2', 'Slow shard 2', 'Log in Ann'],
+  ],
+  liar: [
+    'Tell S3: Bob; Send', 'You sold the ticket twice',
+    ['Send'], ['Tell S3: Alice', 'Tell S3: Bob', 'Send'],
+  ],
+  stake: [
+    'A: Both; B: Side 2; Next; Next', 'The double votes are signed',
+    ['Next'], ['Start over', 'A: Both', 'B: Side 2', 'Next', 'Next'],
+  ],
+  windows: [
+    'Event = on; Allowed = 110', 'Fast, and right in the end',
+    ['Replay'], ['Event', 'Event'],
+  ],
 };
 
-for (const [name, [instruction, result, ownSteps]] of Object.entries(DEMONSTRATIONS)) {
-  test(`${name}: an instruction earns nothing, but the reader's next win counts`, async () => {
+for (const [name, [instruction, result, repeats, ownSteps]] of Object.entries(DEMONSTRATIONS)) {
+  test(`${name}: a goal that an instruction has met only counts after it was lost`, async () => {
     await widget.open(name);
     await widget.reach('the-name-checks-the-file');
     await widget.instruct(instruction);
@@ -127,6 +151,7 @@ for (const [name, [instruction, result, ownSteps]] of Object.entries(DEMONSTRATI
     await widget.click('.title');
     await widget.reach('somebody-has-to-keep-it');
     await widget.reach('publish-then-correct');
+    for (const step of repeats) await take(step);
     assert.deepEqual(await stored(), []);
 
     for (const step of ownSteps) await take(step);

@@ -44,7 +44,7 @@ export function mount() {
 
     const [text, tone] = narrate(accident, states[steps]);
     status.show(text, tone);
-    if (tone === 'good') goal.meet();
+    goal.check(tone === 'good');
 
     scene.show('Tenants, the router that they share, and the servers and database of each cell',
       (width, progress) => drawAccident(states, width, progress), 800 * Math.sqrt(steps));

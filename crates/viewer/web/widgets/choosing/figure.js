@@ -113,11 +113,12 @@ class Figure {
   #draw(progress) {
     const run = this.#runs[this.#situation];
     fill(this.picture, drawRun(run, progress));
+    const isNeverWrong = !this.#runs.some(({ verdict }) => isWrong(verdict));
+    const isAlwaysRight = isNeverWrong && this.#growth.has(REGIONS);
+    this.goal.check(isNeverWrong, { isShown: isAlwaysRight && progress >= 1 });
     if (progress < 1) return;
+
     const { headline, explanation } = describeRun(run);
-    const isAlwaysRight =
-      this.#growth.has(REGIONS) && !this.#runs.some(({ verdict }) => isWrong(verdict));
-    if (isAlwaysRight) this.goal.meet();
     this.status.show([
       `${SITUATIONS[this.#situation].intro} `,
       h('b', null, headline),

@@ -217,7 +217,7 @@ class Figure {
     if (this.isComplete) {
       if (this.isLastMoveOwn) {
         saveWin(this.game.settings.share);
-        this.goal.meet();
+        this.goal.check(true);
       }
       this.status.show([h('b', null, 'Stolen! '), describeFinalWin(this.game)], 'bad');
       return;

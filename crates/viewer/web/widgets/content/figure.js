@@ -94,7 +94,7 @@ class Figure {
 
     if (isForged(network) || network.rules.verify) this.growth.reach(HASH_CHECK);
     if (isLost(network) || network.rules.pin) this.growth.reach(PIN);
-    if (isForged(network)) this.goal.meet();
+    this.goal.check(isForged(network));
     this.draw(network);
     this.element.ariaBusy = 'false';
   }

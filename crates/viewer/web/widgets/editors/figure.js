@@ -124,6 +124,6 @@ class Figure {
     const [text, tone] = caption ? [caption] : narrate(note);
     // Screen readers would otherwise repeat the status on every keystroke.
     if (text !== this.status.element.textContent) this.status.show(text, tone);
-    if (note.outcome === 'lost') this.goal.meet();
+    this.goal.check(note.outcome === 'lost');
   }
 }

@@ -65,7 +65,7 @@ class Figure {
     if (text !== this.#told) this.status.show(text, isOver ? 'good' : '');
     this.#told = text;
 
-    if (isOver && lossPercent >= GOAL_LOSS_PERCENT) this.goal.meet();
+    this.goal.check(lossPercent >= GOAL_LOSS_PERCENT, { isShown: isOver });
   }
 }
 

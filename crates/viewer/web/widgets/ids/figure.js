@@ -61,6 +61,7 @@ class Figure {
     const settings = { ...this.shop.settings, ...change };
     settings.checksClock &&= settings.scheme === 'snowflake';
     this.shop = new Shop(settings);
+    this.challenges.lose(...Object.keys(GOALS));
 
     const { schemes, hasShards } = this.stage;
     this.schemes.hidden = schemes.length === 1;
@@ -109,7 +110,7 @@ class Figure {
     if (this.stage.hasShards && !isStill) animate(picture, orders);
 
     this.challenges.show();
-    redraw(this.actions, this.controls());
+    redraw(this.actions, this.controls(), this.challenges.again);
     this.status.show([h('b', null, headline), ' ', detail], tone);
   }
 }

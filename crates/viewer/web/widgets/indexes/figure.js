@@ -58,6 +58,8 @@ class Figure {
   /** @param {Mode} mode */
   start(mode) {
     this.database = new Database(mode, this.slow);
+    // A slow shard stays slow.
+    this.challenges.lose('stale', 'duplicate');
     redraw(this.modes, MODES.map(([choice, label]) =>
       button(label, () => this.start(choice), { 'aria-pressed': choice === mode })));
     this.show(INTRODUCTIONS[mode]);
@@ -91,6 +93,7 @@ class Figure {
     const element = toggle('Slow', false, isSlow => {
       if (isSlow) this.slow.add(shard);
       else this.slow.delete(shard);
+      if (!isSlow) this.challenges.lose('fan-out');
       this.show(explainSpeed(shard, isSlow));
     });
     element.ariaLabel = `Slow shard ${shard + 1}`;
@@ -128,6 +131,6 @@ class Figure {
 
     this.challenges.show();
     this.status.show([h('b', null, headline), ' ', detail], result && problem(result) ? 'bad' : '');
-    redraw(this.actions, this.controls());
+    redraw(this.actions, this.controls(), this.challenges.again);
   }
 }

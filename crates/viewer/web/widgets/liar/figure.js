@@ -101,6 +101,7 @@ class Game {
     const { told, trustsFirst, backups, board, status } = this,
       plan = { proposals: backups.map(name => told[name]), reply: told.Alice, trustsFirst },
       round = play(plan);
+    this.goal.check(round.outcome === 'split', { isShown: false });
     this.drawControls();
     if (!isSent) {
       fill(board, drawing(round, 0));
@@ -118,7 +119,7 @@ class Game {
       isBroken = round.outcome === 'split' || round.outcome === 'deceived';
     fill(board, drawing(round, PHASES.length));
     status.show([h('b', null, headline), ' ', detail], isBroken ? 'bad' : 'good');
-    if (round.outcome === 'split') this.goal.meet();
+    this.goal.check(round.outcome === 'split');
 
     if (isBroken) this.growth.reach(FOURTH_SERVER);
     if (this.hasFourServers) this.growth.reach(CLIENT);

@@ -36,7 +36,7 @@ export function mount() {
           `You wait about ${confirmations * 10} minutes at Bitcoin's usual pace.`
         : 'With half the work or more, a thief who never gives up always catches up.',
     ], isSafe ? 'good' : 'bad');
-    if (isSafe) goal.meet();
+    goal.check(isSafe);
     fill(charts,
       drawBars(share, confirmations), drawRaces(runRaces(share, confirmations, RACES, seed)));
   }

@@ -21,7 +21,7 @@ export function mount() {
     const disabled = index === run.length - 1;
     status.show(...narrate(lines, run, index));
     const isEmptied = index === run.length - 1 && run[index].vault === 0;
-    if (isEmptied) goal.meet();
+    goal.check(isEmptied);
     if (isEmptied || state.program === FIXED) fix.hidden = false;
 
     redraw(choices, 'Call back:', runs.map((_, count) =>

@@ -32,7 +32,7 @@ export function mount() {
     const run = simulate(setup);
     fill(delay, `Bob clicks ${setup.bobClicksAt} ms later`);
     status.show(...narrate(setup, run));
-    if (run.lost.length > 0) goal.meet();
+    goal.check(run.lost.length > 0);
     scene.show('A timeline of who has the seat in each region, and of the messages between them',
       (width, progress) => drawRun(setup, run, width, progress), durationMs);
   }

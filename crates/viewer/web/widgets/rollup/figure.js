@@ -28,7 +28,7 @@ export async function mount() {
     layers.ariaBusy = 'false';
     status.show(...narrate(state, outcome));
     const isRobbed = outcome.withdrawn > 0 && outcome.isFalse;
-    if (isRobbed) goal.meet();
+    goal.check(isRobbed);
     if (isRobbed || state.proofs !== 'none') rules.hidden = false;
 
     redraw(rules,

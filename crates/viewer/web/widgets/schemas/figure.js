@@ -34,7 +34,7 @@ export function mount() {
     billing.ariaChecked = String(next.consumer === 2);
     fill(score, `Wrong bills: ${next.bills.filter(isWrong).length}`);
     status.show(...narrate(next, wasBilled));
-    if (isUpgraded(next) && !next.bills.some(isWrong)) goal.meet();
+    goal.check(isUpgraded(next) && !next.bills.some(isWrong));
     scene.show('Checkout and billing with their schemas, and the bytes of the orders between them',
       (width, progress) => drawPipeline(next, width, progress), wasBilled ? MOVE_MS : 0);
   }

@@ -59,11 +59,11 @@ export function mount() {
 
 /** @param {Goal} goal @param {Network} network */
 function checkGoal(goal, network) {
-  if (!hasConflict(network)) return;
-  goal.meet(GOAL_PARTS.conflict);
-
+  const isSplit = hasConflict(network);
   const hasCheated = network.validators.some(validator => validator.votedTwice);
-  if (!hasCheated) goal.meet(GOAL_PARTS.withoutSlashing);
+
+  goal.check(isSplit, { part: GOAL_PARTS.conflict });
+  goal.check(isSplit && !hasCheated, { part: GOAL_PARTS.withoutSlashing });
 }
 
 /** @param {Network} network @param {number} validator @param {(move: Move) => void} add */

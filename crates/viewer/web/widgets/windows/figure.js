@@ -93,10 +93,8 @@ class Figure {
     const { headline, detail, tone } = now < END
       ? describeMoment(this.#tunnel, now)
       : describeResult(dashboard, this.#settings);
-    if (tone === 'good') {
-      this.goal.meet();
-      this.#growth.reach(LONG_TUNNEL);
-    }
+    if (now >= END) this.goal.check(tone === 'good');
+    if (tone === 'good') this.#growth.reach(LONG_TUNNEL);
     this.#showControls();
 
     // A screen reader would repeat the status on every frame.
