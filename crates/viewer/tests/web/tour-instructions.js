@@ -73,6 +73,17 @@ for (const name of lessons) {
   }
 }
 
+/** Runs in the page. Returns the figures that have two slots with just one paragraph between. */
+function doubledFigures() {
+  const blocks = [...document.querySelectorAll('main :is(.figure-slot, p, h2, h3, pre, table)')]
+    .filter(block => block.checkVisibility() && !block.parentElement.closest('.figure-slot'));
+  const isDoubled = ({ dataset: { slotFor } }, index) =>
+    slotFor && slotFor === blocks[index + 2]?.dataset.slotFor
+    && !blocks[index + 1].matches('.after-prediction');
+
+  return blocks.filter(isDoubled).map(slot => slot.dataset.slotFor);
+}
+
 if (!chosen) describe('a shared figure', () => {
   const raft = new URL('raft.html', TOUR);
 
@@ -152,6 +163,36 @@ if (!chosen) describe('a shared figure', () => {
     await page.frame();
     assert.ok(await page.run(`(({ x, y }) => document.elementFromPoint(x + 9, y + 9))(
       document.activeElement.getBoundingClientRect()) === document.activeElement`));
+  });
+
+  it('only comes both before and after a paragraph if it has a prediction', async () => {
+    for (const name of ['raft', 'computing', 'choosing', 'sharding', 'proof-of-stake']) {
+      await open(new URL(`${name}.html`, TOUR), PHONE);
+      const doubled = await page.run(`(${doubledFigures})()`);
+      assert.deepEqual(doubled, [], name);
+    }
+  });
+
+  it('gains controls without moving the text below it', async () => {
+    const STEP = 220;
+    const heights = new Set();
+    await open(new URL('computing.html', TOUR), PHONE);
+    await page.until(find('.widget'));
+
+    while (await page.run(`${find('#publish-then-correct')}.getBoundingClientRect().top > 0`)) {
+      const before = await page.run(`{
+        window.text = [...document.querySelectorAll('main p')].find(it =>
+          !it.closest('.figure-slot') && it.getBoundingClientRect().bottom > ${STEP});
+        text.getBoundingClientRect().top;
+      }`);
+      await page.run(`scrollBy(0, ${STEP})`);
+      await page.settle();
+
+      const shift = (await page.run('text.getBoundingClientRect().top')) - before + STEP;
+      assert.ok(Math.abs(shift) < 2, `it has moved by ${shift} at ${await page.run('scrollY')}`);
+      heights.add(await page.run(`${find('.widget')}.offsetHeight`));
+    }
+    assert.equal(heights.size, 3);
   });
 
   for (const size of [DESKTOP, PHONE]) {

@@ -80,15 +80,28 @@ function slotAround(figure) {
 function slotBelow(paragraph, slots) {
   const { previousElementSibling: previous, nextElementSibling: next } = paragraph;
   const home = [...slots].find(slot => slot === next);
-  const slot = home ?? h('div', { className: 'figure-slot repeat' });
-  // A figure right above the paragraph is still on screen when the link arrives.
-  const followsFigure = [...slots].some(it => it === previous || it === previous?.lastChild);
+  const above = [...slots].find(slot => slot === previous || slot === previous?.lastChild);
+  const repeat = h('div', { className: 'figure-slot repeat' });
 
   if (paragraph.matches('li')) {
-    paragraph.append(slot);
-    paragraph.classList.toggle('dock', !followsFigure);
-  } else if (followsFigure) {
-    paragraph.after(slot);
+    paragraph.append(repeat);
+    paragraph.classList.toggle('dock', !above);
+    return repeat;
+  }
+  // The figure right above is still on screen when the link arrives, so it needs no dock.
+  if (above && paragraph.matches('.after-prediction')) {
+    paragraph.after(repeat);
+    return repeat;
+  }
+
+  // Any other figure moves below the paragraph, or it would be on screen twice.
+  if (above && home) {
+    above.replaceWith(home);
+    slots.delete(above);
+  }
+  const slot = home ?? above ?? repeat;
+  if (slot.parentElement?.matches('.dock')) {
+    slot.before(paragraph);
   } else {
     const dock = h('div', { className: 'dock' });
     paragraph.replaceWith(dock);

@@ -25,10 +25,30 @@ export function enableSections() {
   /** @param {Element} heading */
   const isPassed = heading =>
     heading.checkVisibility() && heading.getBoundingClientRect().top < READING_LINE * innerHeight;
-  const update = () => reach(headings().findLastIndex(isPassed));
+  const update = () => {
+    const index = headings().findLastIndex(isPassed);
+    if (index >= reached.length) holdInPlace(headings()[index]);
+    reach(index);
+  };
   addEventListener('scroll', update);
   // A link may lead straight to a later section.
   if (scrollY > 0) requestAnimationFrame(update);
+}
+
+/**
+ * New controls make the figure above a heading taller. The browser holds the top of the screen
+ * still, where that figure is, so the text would jump.
+ * @param {Element} heading
+ */
+function holdInPlace(heading) {
+  const topOf = () => heading.getBoundingClientRect().top;
+  const top = topOf();
+  if (top < 0) return;
+
+  requestAnimationFrame(() => {
+    // Even a scroll by nothing would stop one that is under way.
+    if (topOf() !== top) scrollBy(0, topOf() - top);
+  });
 }
 
 /** Reaches the section that contains this element. @param {Element} element */

@@ -52,7 +52,8 @@ export class SharedFigure {
   /** Brings the figure to a link, and into view. @param {HTMLElement} link */
   showAt(link) {
     const slots = this.#shownSlots();
-    const below = link.closest('li')?.lastElementChild ?? link.closest('p')?.nextElementSibling;
+    const below =
+      link.closest('li, .dock')?.lastElementChild ?? link.closest('p')?.nextElementSibling;
     const slot = slots.find(it => it === below) ?? nearest(slots, link.getBoundingClientRect().top);
 
     if (slot) this.#moveTo(slot);
