@@ -105,8 +105,9 @@ function lookOf(figure) {
 async function pressInstruction(link, carrier) {
   await until(() => !carrier.querySelector('[data-figure]:not(.not-loaded)'));
   const figure = carrier.firstElementChild;
-  // Neither an earlier animation nor the controls that a first click reveals count as an effect.
+  // An earlier animation, a skipped prediction and the controls that a click reveals are no effect.
   figure.click();
+  figure.dispatchEvent(new Event('instruction'));
   figure.player?.settle();
   await frames(2);
   const before = lookOf(figure);

@@ -256,6 +256,17 @@ if (!chosen) describe('a task', () => {
     });
   }
 
+  it('is unveiled when an instruction skips the prediction', async () => {
+    await open(new URL('sharding.html', TOUR), DESKTOP);
+    const carrier = carrierOf('two-owners');
+
+    await press(page, 'document', 'two copies');
+    await page.until(`${carrier}.querySelector('.stage') && !${find('.instruction[aria-busy]')}`);
+    const text = await page.run(`${carrier}.innerText`);
+    assert.doesNotMatch(text, /predict/i);
+    assert.match(text, /Turn the bug off/);
+  });
+
   it('that an instruction solves shows its result, and can then be tried', async () => {
     await open(new URL('raft-in-production.html', TOUR), DESKTOP);
     const carrier = carrierOf('deposed-read');

@@ -3,7 +3,7 @@ import { get } from '../api.js';
 import { fill, h } from '../dom.js';
 import { DoneTasks } from '../stage/done-tasks.js';
 import { drawing } from '../stage/drawing.js';
-import { outcome, prediction } from '../stage/questions.js';
+import { outcome, prediction, skipOnInstruction } from '../stage/questions.js';
 import { coloursOf } from '../stage/views/chat-marks.js';
 import { introduce } from './introduction.js';
 import { SERVERS } from './model.js';
@@ -101,6 +101,7 @@ export async function chatFigure(name, address, { autoplay = false } = {}) {
   frame.append(answer);
   progress.update();
   const element = h('section', { className: 'chat', 'aria-label': script.title }, question, frame);
+  skipOnInstruction(element, guesser);
   progress.done.follow(element, () => [progress.order, progress.chat.events.length]);
   if (autoplay) playIntroduction(element, progress);
   return Object.assign(element, { perform: progress.perform.bind(progress) });

@@ -5,7 +5,8 @@ import { store } from './storage.js';
 /**
  * What a prediction needs of a player.
  * @typedef {Pick<Player, 'guess' | 'listeners' | 'isAtEnd'> &
- * { paragraph: unknown, stepsSeen?: number, film: { lesson: Pick<Lesson, 'predict'> } }} Guesser
+ * { paragraph: unknown, stepsSeen?: number, hasSkipped?: boolean,
+ *   film: { lesson: Pick<Lesson, 'predict'> } }} Guesser
  */
 
 /** A text in which backticks mark code. @type {(text: string) => (string | HTMLElement)[]} */
@@ -53,7 +54,19 @@ function isRevealed({ film, isAtEnd, stepsSeen = 0 }) {
 
 /** Whether there is a prediction that the reader can still make. @param {Guesser} player */
 export function awaitsGuess(player) {
-  return Boolean(player.film.lesson.predict) && player.guess < 0 && !isRevealed(player);
+  const isOpen = player.guess < 0 && !player.hasSkipped && !isRevealed(player);
+  return Boolean(player.film.lesson.predict) && isOpen;
+}
+
+/**
+ * An instruction in the text may show the answer, or a run that the question doesn't describe.
+ * @param {HTMLElement} figure @param {Guesser} player
+ */
+export function skipOnInstruction(figure, player) {
+  figure.addEventListener('instruction', () => {
+    figure.querySelector('.predict')?.remove();
+    player.hasSkipped = true;
+  });
 }
 
 /**

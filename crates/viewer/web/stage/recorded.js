@@ -6,7 +6,7 @@ import { fill, h, set } from '../dom.js';
 import { DoneTasks, turnLabel } from './done-tasks.js';
 import { drawing } from './drawing.js';
 import { readPrediction } from './lesson.js';
-import { marked, outcome, prediction } from './questions.js';
+import { marked, outcome, prediction, skipOnInstruction } from './questions.js';
 import { Autoplay } from './recorded-autoplay.js';
 import { abbreviated, carried, countRuns, frameAt, origin, shortestWin } from './recorded-graph.js';
 import { Diagram, isBad } from './recorded-picture.js';
@@ -106,6 +106,7 @@ export async function recorded(name, address, { autoplay }) {
   };
   const props = { className: 'stage recorded', 'aria-label': title },
     element = h('section', props, prediction(playback, onGuess), frame);
+  skipOnInstruction(element, playback);
   done.follow(element, () => playback.path.map(move => move.to));
   playback.restart();
   if (autoplay) playback.autoplay.watch(element);

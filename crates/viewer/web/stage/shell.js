@@ -1,7 +1,7 @@
 /** What surrounds every figure's frame: its prediction, and the clock that plays it. */
 import { h, set } from '../dom.js';
 import { visible } from '../words.js';
-import { prediction } from './questions.js';
+import { prediction, skipOnInstruction } from './questions.js';
 
 /**
  * @import { DoneTasks } from './done-tasks.js'
@@ -25,6 +25,7 @@ export function staged(player, frame) {
     frame,
   );
   frame.done?.follow(element, () => [player.link(0), [...player.marks]]);
+  skipOnInstruction(element, player);
   animate(player, element);
   player.changed();
   return Object.assign(element, { player, perform: frame.perform });
