@@ -2,6 +2,8 @@
 
 use super::fields::{Entry, Fields, Parsed};
 
+const REQUESTS_MAX: u16 = 10_000;
+
 #[derive(Default, Debug)]
 pub struct Races {
     /// Whether a difference in data fails the test.
@@ -17,6 +19,10 @@ pub struct Races {
 }
 
 impl Races {
+    pub fn can_raise_max_requests(&self) -> bool {
+        self.max_requests < REQUESTS_MAX.into()
+    }
+
     pub(super) fn read(fields: Fields<'_>) -> Parsed<Self> {
         let fields =
             fields.only("[races]", &["strict", "ignore", "include", "max-requests", "days"])?;
@@ -24,7 +30,7 @@ impl Races {
             let names = fields.read(key, Entry::texts)?.unwrap_or_default();
             Ok(names.iter().map(|it| it.trim().to_lowercase()).collect())
         };
-        let max_requests = fields.read("max-requests", |it| it.number(10_000))?;
+        let max_requests = fields.read("max-requests", |it| it.number(REQUESTS_MAX))?;
         Ok(Self {
             is_strict: fields.read("strict", Entry::boolean)?.unwrap_or(true),
             max_requests: max_requests.unwrap_or(1_500).into(),

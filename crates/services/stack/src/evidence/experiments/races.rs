@@ -142,7 +142,8 @@ pub(crate) fn note_gaps(system: &System, first: &RunResult, trials: &mut Trials)
         let remedy = match trials.has_many_suspects {
             true => "fix or ignore the races above",
             false if trials.is_out_of_time => "give the test more time with --for",
-            false => "raise max-requests under [races]",
+            false if system.races.can_raise_max_requests() => "raise max-requests under [races]",
+            false => "test fewer sessions at once",
         };
         let pairs = plural(trials.unfinished, "request pair");
         gaps.push(format!("some or all trials of {pairs}; {remedy}"));
