@@ -114,6 +114,46 @@ fn a_job_that_is_given_up_or_never_crashed_is_not_stuck() {
 }
 
 #[test]
+fn a_job_that_never_ends_is_inconclusive_unless_a_check_or_a_later_request_explains_it() {
+    let request = r#"{ post = "{app}/statement", json.name = "{unique}" }"#;
+    let job = |status: &str| {
+        format!(
+            "survives = ['delay']\nenv.JOB = 'print_statements'\nenv.LAST_STATUS = '{status}'{BANK}"
+        )
+    };
+
+    for status in ["running", "FAILED"] {
+        let reason = format!("leaves statements.status as {status}");
+        check(&club("undone", &job(status), request), TRIALS, 2, &[&reason]);
+    }
+
+    let rule = "[checks]\nprinted.sql = \"select name from statements where status = 'queued'\"";
+    check(&club("undone-checked", &(job("processing") + rule), request), TRIALS, 0, &[]);
+
+    let collect = r#"{ post = "{app}/collection", json.name = "{unique}", pause = "6s" }"#;
+    let here = club("undone-collected", &job("processing"), &format!("{request}, {collect}"));
+    let (_, text) = told(Command::new(SPLITBRAIN).args(TRIALS.split(' ')).current_dir(here));
+    assert!(text.contains("trials on") && !text.contains("leaves statements"), "{text}");
+}
+
+#[test]
+fn a_check_that_the_trials_cannot_apply_is_listed_as_not_tested() {
+    let rule = "[checks]\nonce = { exactly-once = 'rsvp', sql = 'select name from guests' }";
+
+    for (retries, is_listed) in [(0, true), (2, false)] {
+        let request = format!(
+            r#"{{ name = "rsvp", post = "{{app}}/rsvp", json.name = "{{unique}}", retries = {retries} }}"#
+        );
+        let here = club("unapplied", rule, &request);
+        fix(&here);
+
+        let arguments = TRIALS.split(' ').chain(["--verbose"]);
+        let (_, text) = told(Command::new(SPLITBRAIN).args(arguments).current_dir(here));
+        assert_eq!(text.contains("once in the race trials"), is_listed, "{text}");
+    }
+}
+
+#[test]
 fn the_late_work_of_an_earlier_request_is_not_blamed_on_a_trial() {
     let requests = r#"
         { post = "{app}/loan", json.name = "{unique}" },

@@ -13,7 +13,7 @@
 //! overlapped in an ordinary run.
 //!
 //! `objects` and `limits` let several users want the same last place. `calendar` and `daily` are
-//! about scheduled jobs, and `gaps` lists what none of this could test. `script` lets
+//! about scheduled jobs. `gaps` and `unfinished` list what none of this could test. `script` lets
 //! someone without splitbrain see a race.
 
 pub mod bookkeeping;
@@ -44,4 +44,5 @@ pub mod tables;
 #[cfg(test)]
 mod tests;
 pub mod trial;
+pub(crate) mod unfinished;
 pub mod vary;

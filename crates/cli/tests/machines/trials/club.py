@@ -130,7 +130,13 @@ def print_statements():
             for name in sql(f"select name from statements where {unfinished}"):
                 sql("update statements set status = 'running' where name = ?", name)
                 call(os.environ["BANK"] + "/statements", name, to=name)
-                sql("update statements set status = 'done' where name = ?", name)
+                last = os.environ.get("LAST_STATUS", "done")
+                sql("update statements set status = ? where name = ?", last, name)
+
+
+def post_collection(_, name):
+    with database() as sql:
+        sql("update statements set status = 'collected' where name = ?", name)
 
 
 @contextmanager

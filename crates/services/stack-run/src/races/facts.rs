@@ -258,18 +258,6 @@ impl Fact {
         self.fields.keys().any(|(column, _)| column != key).then_some(self)
     }
 
-    /// Such as `jobs.status as running`. Only the owner knows whether that is the end of the work.
-    pub(crate) fn unfinished_state(&self) -> Option<String> {
-        const STATES: [&str; 7] =
-            ["error", "failed", "in_progress", "processing", "queued", "running", "started"];
-
-        let is_state = |value: &String| STATES.contains(&value.to_lowercase().as_str());
-        let ((column, _), values) =
-            self.fields.iter().find(|(_, values)| values.iter().any(is_state))?;
-        let is_written = self.subject.0 <= FactKind::Updated;
-        is_written.then(|| format!("{}.{column} as {}", self.subject.1, values.join(" ")))
-    }
-
     /// Whether it has this value, or a round time on the same date.
     pub(crate) fn mentions(&self, value: &str) -> bool {
         self.values().any(|own| own == value)

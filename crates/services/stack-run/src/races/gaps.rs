@@ -23,6 +23,8 @@ pub enum Gap {
     Crash,
     LateWork,
     MissedWorker,
+    /// It has the name of a check in place of a request's.
+    Check,
 }
 
 /// A gap stays open unless some other trial of the same request has closed it.
@@ -86,6 +88,9 @@ impl Gap {
             Self::MissedWorker => format!(
                 "some overlaps of two workers on the job of {requests}: the trial could not make \
                  them meet"
+            ),
+            Self::Check => format!(
+                "{requests} in the race trials: such a check needs the operations of a whole run"
             ),
             Self::DailyJob => {
                 format!("{requests}: after one visit, no email or row was written every day")

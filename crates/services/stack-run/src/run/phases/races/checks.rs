@@ -8,6 +8,7 @@ use splitbrain_stack_model::ids::CheckId;
 
 use super::driver::Driver;
 use crate::check::{CheckResult, Failure, response_time};
+use crate::races::gaps::Gap;
 use crate::races::tables::Location;
 use crate::races::trial::Trial;
 use crate::run::phases::final_checks;
@@ -64,8 +65,12 @@ pub(super) fn takes_part(driver: &Driver<'_, '_>, id: CheckId) -> bool {
 }
 
 fn result(driver: &mut Driver<'_, '_>, id: CheckId) -> Result<Option<String>, Halt> {
-    let check = &driver.run.system.checks[id];
-    let Some(host) = check.host.filter(|_| takes_part(driver, id)) else {
+    let (check, takes_part) = (&driver.run.system.checks[id], takes_part(driver, id));
+    if check.after.is_none() {
+        driver.totals.gaps.note(Gap::Check, &check.name, takes_part);
+    }
+
+    let Some(host) = check.host.filter(|_| takes_part) else {
         return Ok(timing(driver, id).and_then(sentence));
     };
 

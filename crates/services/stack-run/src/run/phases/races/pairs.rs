@@ -217,11 +217,6 @@ impl PairTest {
                 "the job of {name}, whose result varies even without a disturbance: \
                  {disagreement}. If that is intended, add it to `ignore` under [races]"
             ));
-        } else if let Some(state) = reference.facts.iter().find_map(Fact::unfinished_state) {
-            driver
-                .totals
-                .notes
-                .insert(format!("even undisturbed, the job of {name} leaves {state}"));
         }
     }
 

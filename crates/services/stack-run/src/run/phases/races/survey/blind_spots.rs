@@ -15,6 +15,7 @@ use crate::races::objects::is_login;
 use crate::races::step::{Step, Uncompared};
 use crate::races::tables::{Location, Table};
 use crate::races::trial::Trials;
+use crate::races::unfinished;
 use crate::run::phases::races::database::Database;
 use crate::run::phases::races::driver::Driver;
 use crate::run::result::Halt;
@@ -81,6 +82,10 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     if totals.uncompared.is_empty() {
         totals.not_tested.extend(uncompared_stores(database, steps));
     }
+    for job in unfinished::jobs(system, steps) {
+        totals.note_uncompared(job);
+    }
+
     totals.not_tested.extend(unseen_commits(steps, &database.tables));
     let repeated = steps.iter().filter(|it| it.has_succeeded || it.request.expects_rejection());
     totals.repeated = Some(repeated.map(|it| it.name.clone()).collect());
