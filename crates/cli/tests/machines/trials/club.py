@@ -136,7 +136,9 @@ def print_statements():
 
 def post_collection(_, name):
     with database() as sql:
-        sql("update statements set status = 'collected' where name = ?", name)
+        ready = "name = ? and status = 'processing'"
+        if not sql(f"update statements set status = 'collected' where {ready} returning 1", name):
+            return 409, {}
 
 
 @contextmanager
