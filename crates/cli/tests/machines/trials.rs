@@ -122,18 +122,23 @@ fn a_job_that_never_ends_is_inconclusive_unless_a_check_or_a_later_request_expla
         )
     };
 
-    for status in ["running", "FAILED"] {
-        let reason = format!("leaves statements.status as {status}");
-        check(&club("undone", &job(status), request), TRIALS, 2, &[&reason]);
+    let other_rule = "[checks]\nknown.sql = 'select name from statements where status is null'";
+    for (settings, status) in [
+        (job("rendering"), "rendering"),
+        (job("FAILED") + other_rule, "FAILED"),
+        (String::new(), "queued"),
+    ] {
+        let reason = format!("statements.status stays {status}");
+        check(&club("undone", &settings, request), TRIALS, 2, &[&reason]);
     }
 
-    let rule = "[checks]\nprinted.sql = \"select name from statements where status = 'queued'\"";
-    check(&club("undone-checked", &(job("processing") + rule), request), TRIALS, 0, &[]);
+    let query = "select name from statements where status not in ('running', 'processing')";
+    let rule = format!("[checks]\nprinted.sql = \"{query}\"");
+    check(&club("undone-checked", &(job("processing") + &rule), request), TRIALS, 0, &[]);
 
     let collect = r#"{ post = "{app}/collection", json.name = "{unique}", pause = "6s" }"#;
     let here = club("undone-collected", &job("processing"), &format!("{request}, {collect}"));
-    let (_, text) = told(Command::new(SPLITBRAIN).args(TRIALS.split(' ')).current_dir(here));
-    assert!(text.contains("trials on") && !text.contains("leaves statements"), "{text}");
+    check(&here, TRIALS, 0, &[]);
 }
 
 #[test]
@@ -149,7 +154,7 @@ fn a_check_that_the_trials_cannot_apply_is_listed_as_not_tested() {
 
         let arguments = TRIALS.split(' ').chain(["--verbose"]);
         let (_, text) = told(Command::new(SPLITBRAIN).args(arguments).current_dir(here));
-        assert_eq!(text.contains("once in the race trials"), is_listed, "{text}");
+        assert_eq!(text.contains("the check once in the race trials"), is_listed, "{text}");
     }
 }
 

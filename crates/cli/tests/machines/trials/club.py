@@ -137,7 +137,7 @@ def print_statements():
 def post_collection(_, name):
     with database() as sql:
         ready = "name = ? and status = 'processing'"
-        if not sql(f"update statements set status = 'collected' where {ready} returning 1", name):
+        if not sql(f"update statements set status = 'Picked-up' where {ready} returning 1", name):
             return 409, {}
 
 

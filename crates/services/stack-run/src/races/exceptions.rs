@@ -19,7 +19,7 @@ const FAILURES: [&str; 9] =
     ["abort", "cancel", "declin", "error", "fail", "reject", "timeout", "uncertain", "unknown"];
 /// The stems of the columns that count attempts.
 const ATTEMPTS: [&str; 4] = ["attempt", "execution", "retr", "tries"];
-const BLANKS: [&str; 4] = ["", "0", "false", "null"];
+pub(super) const BLANKS: [&str; 4] = ["", "0", "false", "null"];
 
 /// A trial beside one of its references.
 pub(super) struct Comparison<'a> {

@@ -90,7 +90,8 @@ impl Gap {
                  them meet"
             ),
             Self::Check => format!(
-                "{requests} in the race trials: such a check needs the operations of a whole run"
+                "the check {requests} in the race trials, which skip `model` checks, and those of \
+                 your own client's operations or of a request with retries = 0"
             ),
             Self::DailyJob => {
                 format!("{requests}: after one visit, no email or row was written every day")

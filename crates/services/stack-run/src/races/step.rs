@@ -86,6 +86,7 @@ pub struct Background {
     /// The same, once the work has started.
     pub pause: u64,
     pub poll: Option<Poll>,
+    pub(crate) footprint: Footprint,
 }
 
 /// How a worker finds its work.

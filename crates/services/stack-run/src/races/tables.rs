@@ -161,6 +161,10 @@ impl Table {
         self.columns.iter().any(|column| words(&column.name).windows(stems.len()).any(matches))
     }
 
+    pub(crate) fn is_key(&self, name: &str) -> bool {
+        self.columns.iter().any(|column| column.is_key && column.name == name)
+    }
+
     pub(crate) fn column_names(&self) -> impl Iterator<Item = &str> {
         self.columns.iter().map(|column| column.name.as_str())
     }

@@ -10,6 +10,7 @@ use splitbrain_stack_model::time::{MS, SECOND};
 use crate::races::idle::{IdleCalls, Scope};
 use crate::races::step::{Background, Poll};
 use crate::races::trial::Trials;
+use crate::record::footprint::Footprint;
 use crate::record::{Call, CallKind};
 use crate::run::coordinator::Run;
 use crate::run::result::Halt;
@@ -222,7 +223,9 @@ impl Activity {
             Some((call, _)) => Some(Poll::Call(call.kind.clone())),
             None => may_poll_storage.then(|| storage(None)),
         };
-        Some(Background { quiet: pause.max(delay + BRIEF), pause, poll })
+
+        let footprint = Footprint::of(work.iter().map(|(_, call)| *call));
+        Some(Background { quiet: pause.max(delay + BRIEF), pause, poll, footprint })
     }
 
     /// The instances of a worker, and of the other services that may poll the same storage.

@@ -23,6 +23,8 @@ use crate::races::plan::{shared_tables, used_tables};
 use crate::races::points::Cut;
 use crate::races::sharing::shares_data;
 use crate::races::trial::{A, B, Schedule, Trial};
+use crate::record::Call;
+use crate::record::footprint::target;
 use crate::run::coordinator::Experiment;
 use crate::run::monitor::TrialNews;
 use crate::run::result::Halt;
@@ -207,10 +209,17 @@ impl PairTest {
         let last = reference.calls_of(None).pop().map(|id| &driver.run.world.record.calls[id]);
         let disagreement = self.references.disagreement(&step.facts.concat());
 
-        if let Some(call) = last.filter(|call| call.is_error()) {
+        let races = &driver.run.system.races;
+        let is_unexpected = |call: &&Call| call.is_error() && !races.ignores(target(call));
+
+        if let Some(call) = last.filter(is_unexpected) {
+            let mut error = call.result_text().to_owned();
+            driver.run.world.record.secrets.hide(&mut error);
             driver.totals.note_uncompared(format!(
-                "the job of {name}, which ends with a failed {} even without a disturbance",
-                call.kind.signature
+                "the job of {name}, which ends with a failed {} even without a disturbance \
+                 ({error}). If that is intended, add {:?} to `ignore` under [races]",
+                call.kind.signature,
+                target(call)
             ));
         } else if let Some(disagreement) = disagreement.filter(|_| has_one_worker) {
             driver.totals.note_uncompared(format!(

@@ -82,7 +82,7 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     if totals.uncompared.is_empty() {
         totals.not_tested.extend(uncompared_stores(database, steps));
     }
-    for job in unfinished::jobs(system, steps) {
+    for job in unfinished::jobs(system, &database.tables, steps) {
         totals.note_uncompared(job);
     }
 
