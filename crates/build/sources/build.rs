@@ -1,10 +1,11 @@
 //! Writes `OUT_DIR/files.rs`: a list of the files in all packages that the program may have to
-//! build.
+//! build. Their texts are in `OUT_DIR/texts.bin`, each compressed on its own.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use miniz_oxide::deflate::compress_to_vec;
 use walkdir::{DirEntry, WalkDir};
 
 /// The path from this package to the workspace.
@@ -87,6 +88,9 @@ const FILES_LEFT_OUT: [&str; 6] =
 /// this package. Without it, cargo leaves out every folder with a `Cargo.toml`.
 const CARRIED: &str = ".carried";
 
+/// Higher levels take much longer, and save little more.
+const COMPRESSION_LEVEL: u8 = 3;
+
 fn main() -> io::Result<()> {
     let mut list = Listed::default();
     for name in ["Cargo.toml", "Cargo.lock"] {
@@ -106,17 +110,18 @@ fn main() -> io::Result<()> {
     add_appendices(&mut list)?;
     let files = list.files;
     let library: Vec<String> = packages(&[&LIBRARY[..], &TOPICS].concat());
-    // The optimizer would copy a `const` into every place that uses it, at over 20 MB each.
     let text = format!(
-        "static FILES: &[(&str, &str)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n\
+        "static FILES: &[(&str, Range<usize>)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n\
          const LINKED: u64 = {linked:#x};\nconst LIBRARY: &[&str] = &{library:?};\n"
     );
+    fs::write(out_dir()?.join("texts.bin"), list.compressed)?;
     fs::write(out_dir()?.join("files.rs"), text)
 }
 
 /// The list of files so far.
 struct Listed {
     files: String,
+    compressed: Vec<u8>,
     /// The hash of all names and texts (FNV-1a). It identifies this state of the sources. It is not
     /// secure against forgery, and need not be.
     hash: u64,
@@ -124,7 +129,7 @@ struct Listed {
 
 impl Default for Listed {
     fn default() -> Self {
-        Self { files: String::new(), hash: 0xCBF2_9CE4_8422_2325 }
+        Self { files: String::new(), compressed: Vec::new(), hash: 0xCBF2_9CE4_8422_2325 }
     }
 }
 
@@ -170,18 +175,18 @@ fn add(file: &Path, list: &mut Listed) -> io::Result<()> {
     let name = file.strip_prefix(ROOT).map_err(io::Error::other)?;
     let name = name.to_string_lossy().replace('\\', "/");
     let name = name.trim_end_matches(CARRIED);
-    let mut path = file.canonicalize()?;
-    let text = fs::read_to_string(&path)?;
+    let text = fs::read_to_string(file)?;
     for byte in name.bytes().chain(text.bytes()) {
         list.hash = (list.hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3);
     }
-    if let Some(code) = without_tests(&text).filter(|_| name.starts_with("crates/")) {
-        path = write_copy(name, code)?;
-    }
+
     if name.starts_with(MANUAL) {
-        path = write_copy(name, &splitbrain_appendices::relink(name, &text))?;
+        embed(name, &splitbrain_appendices::relink(name, &text), list)
+    } else if name.starts_with("crates/") {
+        embed(name, without_tests(&text).unwrap_or(&text), list)
+    } else {
+        embed(name, &text, list)
     }
-    embed(name, &path, list)
 }
 
 /// Generates the manual's appendices. A source package comes with them, because it lacks the tests
@@ -189,24 +194,21 @@ fn add(file: &Path, list: &mut Listed) -> io::Result<()> {
 fn add_appendices(list: &mut Listed) -> io::Result<()> {
     for (name, text) in splitbrain_appendices::pages(Path::new(ROOT))? {
         if !Path::new(ROOT).join(&name).exists() {
-            embed(&name, &write_copy(&name, &text)?, list)?;
+            embed(&name, &text, list)?;
         }
     }
     Ok(())
 }
 
-fn write_copy(name: &str, text: &str) -> io::Result<PathBuf> {
-    let path = out_dir()?.join(name.replace('/', "-"));
-    fs::write(&path, text)?;
-    Ok(path)
+fn embed(name: &str, text: &str, list: &mut Listed) -> io::Result<()> {
+    let start = list.compressed.len();
+    list.compressed.extend(compress_to_vec(text.as_bytes(), COMPRESSION_LEVEL));
+    let end = list.compressed.len();
+    writeln!(list.files, "({name:?}, {start}..{end}),").map_err(io::Error::other)
 }
 
-fn embed(name: &str, path: &Path, list: &mut Listed) -> io::Result<()> {
-    writeln!(list.files, "({name:?}, include_str!({path:?})),").map_err(io::Error::other)
-}
-
-/// A source file without the unit tests at its end, if it has any. They would make the program
-/// a quarter of a megabyte larger.
+/// A source file without the unit tests at its end, if it has any. They would only make the
+/// program larger.
 fn without_tests(text: &str) -> Option<&str> {
     let (code, tests) = text.split_once("\n#[cfg(test)]\nmod tests {\n")?;
     let (_, after) = tests.split_once("\n}\n")?;

@@ -14,8 +14,8 @@ pub(crate) const INTERNALS: &str = "internals/";
 /// The pages, in the order of the index, which comes first. The internals come last.
 static PAGES: LazyLock<Vec<&str>> = LazyLock::new(|| {
     let listed = index().lines().filter_map(item).map(|(_, name)| name);
-    let internals = splitbrain_sources::files()
-        .filter_map(|(path, _)| path.strip_prefix(FOLDER)?.strip_suffix(".md"))
+    let internals = splitbrain_sources::paths()
+        .filter_map(|path| path.strip_prefix(FOLDER)?.strip_suffix(".md"))
         .filter(|name| name.starts_with(INTERNALS));
     [INDEX].into_iter().chain(listed).chain(internals).collect()
 });

@@ -47,12 +47,12 @@ pub struct Diff {
 
 /// The ids of all figures and demos, such as `figure/raft-election`.
 pub fn ids() -> Vec<String> {
-    let id = |(path, _): (&str, &str)| {
+    let id = |path: &str| {
         let path = path.strip_suffix(".txt")?;
         let figure = path.strip_prefix(FIGURES).map(|name| format!("figure/{name}"));
         figure.or_else(|| Some(format!("demo/{}", path.strip_prefix("demos/scenarios/")?)))
     };
-    splitbrain_sources::files().filter_map(id).collect()
+    splitbrain_sources::paths().filter_map(id).collect()
 }
 
 impl Piece {

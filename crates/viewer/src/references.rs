@@ -21,9 +21,8 @@ use crate::site::{Site, chart, trace, written};
 /// The address of the manual's section on each finding, by its id.
 pub(crate) fn findings() -> BTreeMap<&'static str, String> {
     let mut all = BTreeMap::new();
-    for (path, text) in splitbrain_sources::files() {
-        let family =
-            path.strip_prefix("docs/appendix/findings-").and_then(|it| it.strip_suffix(".md"));
+    for (file, text) in splitbrain_sources::files_in("docs/appendix/") {
+        let family = file.strip_prefix("findings-").and_then(|it| it.strip_suffix(".md"));
         let Some(family) = family else { continue };
         for id in text.lines().filter_map(|line| line.strip_prefix("## ")) {
             all.insert(id, format!("/manual/appendix/findings-{family}#{}", id.to_lowercase()));

@@ -42,7 +42,7 @@ pub(crate) fn has_nodes() -> bool {
 /// A figure's static picture, such as `figures/abd.svg`, from the page that has it inline.
 fn picture(path: &str) -> Option<Answer> {
     let attribute = format!("<img data-src=\"{path}\"");
-    let mut pages = splitbrain_sources::files().filter(|(file, _)| file.starts_with("tour/"));
+    let mut pages = splitbrain_sources::files_in("tour/");
     let (_, image) = pages.find_map(|(_, page)| page.split_once(&attribute))?;
     let (_, url) = image.split_once(" src='data:image/svg+xml,")?;
     let (encoded, _) = url.split_once('\'')?;

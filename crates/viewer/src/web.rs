@@ -19,7 +19,7 @@ pub(crate) const ICON: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox
 
 /// The names of the scripts, styles and pages.
 fn names() -> impl Iterator<Item = &'static str> {
-    let names = splitbrain_sources::files().filter_map(|(path, _)| path.strip_prefix(WEB));
+    let names = splitbrain_sources::paths().filter_map(|path| path.strip_prefix(WEB));
     names.filter(|name| [".css", ".html", ".js"].iter().any(|end| name.ends_with(end)))
 }
 

@@ -109,7 +109,7 @@ const HEADERS: [&str; 10] = [
 /// # Errors
 /// When a description or a patch cannot be read.
 pub fn all() -> Result<Vec<Node>> {
-    let files = || splitbrain_sources::files().filter_map(|(path, _)| path.strip_prefix("nodes/"));
+    let files = || splitbrain_sources::paths().filter_map(|path| path.strip_prefix("nodes/"));
     let names = files().filter_map(|path| path.strip_suffix("/node.toml"));
     let mut nodes = names.map(original).collect::<Result<Vec<_>>>()?;
     nodes.sort_by_key(|node| node.order);
@@ -259,7 +259,7 @@ impl Node {
         let Some(exercise) = &self.exercise else { return Vec::new() };
         let folder = format!("course/{exercise}/bugs/");
         let bug = |path: &'static str| path.strip_prefix(&folder)?.strip_suffix(".patch");
-        splitbrain_sources::files().filter_map(|(path, _)| bug(path)).collect()
+        splitbrain_sources::paths().filter_map(bug).collect()
     }
 
     /// The copy with a planted bug of its exercise.

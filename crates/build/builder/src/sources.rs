@@ -133,10 +133,8 @@ impl Sources {
         }
         let folder = home(module).with_context(|| format!("{module}.rs does not exist"))?;
         self.modules.insert(module.into(), folder != ALGORITHMS);
-        for (path, text) in splitbrain_sources::files() {
-            let file = path.strip_prefix(folder).and_then(|file| file.strip_prefix('/'));
-            let is_part = |file: &&str| first_name(file) == module && file.ends_with(".rs");
-            if let Some(file) = file.filter(is_part) {
+        for (file, text) in splitbrain_sources::files_in(&format!("{folder}/")) {
+            if first_name(file) == module && file.ends_with(".rs") {
                 self.replace(file, text.into())?;
             }
         }
@@ -147,7 +145,7 @@ impl Sources {
 /// The folder that has the file of a module.
 fn home(module: &str) -> Option<&'static str> {
     let file = format!("/{module}.rs");
-    let folders = splitbrain_sources::files().filter_map(|(path, _)| path.strip_suffix(&file));
+    let folders = splitbrain_sources::paths().filter_map(|path| path.strip_suffix(&file));
     let is_a_node =
         |folder: &str| folder.strip_prefix("nodes/").is_some_and(|it| !it.contains('/'));
     folders.into_iter().find(|folder| *folder == ALGORITHMS || is_a_node(folder))

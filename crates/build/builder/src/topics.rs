@@ -36,5 +36,7 @@ pub(crate) fn texts(package: &str) -> impl Iterator<Item = &'static str> + use<>
     let manifest = splitbrain_sources::text(&format!("{}Cargo.toml", folders[0]));
     folders.extend(manifest.filter(|text| text.contains(NODES)).map(|_| folder(NODES)));
     let is_inside = move |path: &str| folders.iter().any(|folder| path.starts_with(folder));
-    splitbrain_sources::files().filter(move |(path, _)| is_inside(path)).map(|(_, text)| text)
+    splitbrain_sources::paths()
+        .filter(move |path| is_inside(path))
+        .filter_map(splitbrain_sources::text)
 }

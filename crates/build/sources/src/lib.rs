@@ -4,16 +4,28 @@
 //! both the original checkout and Cargo's copy may have been deleted, so it extracts the embedded
 //! sources into its build directory. Third-party dependencies still come from a registry or from
 //! Cargo's cache.
+//!
+//! Each file is compressed on its own, and decompressed when its text is first asked for.
 
 pub mod tour;
 
+use std::ops::Range;
 use std::path::Path;
+use std::sync::OnceLock;
 use std::{fs, io};
 
-// FILES contains the path of each file in the workspace, and its text. FINGERPRINT is the hash of
-// all of them but the manual, and LINKED the hash of the packages with which nodes are linked.
-// LIBRARY has the directories of `Part::Library`.
+use miniz_oxide::inflate::decompress_to_vec;
+
+// FILES contains the path of each file in the workspace, and its range in COMPRESSED. FINGERPRINT
+// is the hash of all of them but the manual, and LINKED the hash of the packages with which nodes
+// are linked. LIBRARY has the directories of `Part::Library`.
 include!(concat!(env!("OUT_DIR"), "/files.rs"));
+
+// The optimizer would copy a `const` into every place that uses it.
+static COMPRESSED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/texts.bin"));
+
+/// The texts that have been decompressed so far, in the order of `FILES`.
+static TEXTS: [OnceLock<String>; FILES.len()] = [const { OnceLock::new() }; FILES.len()];
 
 /// The packages to write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -32,12 +44,12 @@ const MISSING: [&str; 3] = ["splitbrain-benches", "splitbrain-serve-units", "spl
 /// # Errors
 /// When a file cannot be written.
 pub fn write(part: Part, folder: &Path) -> io::Result<()> {
-    for (name, text) in FILES.iter().filter(|(name, _)| belongs(part, name)) {
-        let file = folder.join(name);
+    for (index, name) in paths().enumerate().filter(|(_, name)| belongs(part, name)) {
+        let (file, text) = (folder.join(name), text_at(index));
         if let Some(parent) = file.parent() {
             fs::create_dir_all(parent)?;
         }
-        if *name == "Cargo.toml" {
+        if name == "Cargo.toml" {
             fs::write(file, workspace(text, part))?;
         } else {
             fs::write(file, text)?;
@@ -54,12 +66,21 @@ pub fn lock() -> &'static str {
 /// The text of the file with this path in the workspace. The program takes the guide, the manual
 /// and the scripts of its pages from here, so that it contains them only once.
 pub fn text(path: &str) -> Option<&'static str> {
-    FILES.iter().find(|(name, _)| *name == path).map(|(_, text)| *text)
+    FILES.iter().position(|(name, _)| *name == path).map(text_at)
 }
 
-/// The path and the text of every file.
-pub fn files() -> impl Iterator<Item = (&'static str, &'static str)> {
-    FILES.iter().copied()
+/// The path of every file.
+pub fn paths() -> impl Iterator<Item = &'static str> {
+    FILES.iter().map(|(path, _)| *path)
+}
+
+/// The files whose paths start with `prefix`: the rest of each path, and its text.
+pub fn files_in(prefix: &str) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
+    let prefix = prefix.to_owned();
+    let file = move |(index, path): (usize, &'static str)| {
+        Some((path.strip_prefix(&prefix)?, text_at(index)))
+    };
+    paths().enumerate().filter_map(file)
 }
 
 /// The directory of a package in the workspace: `crates/base/core` for `splitbrain-core`.
@@ -81,6 +102,14 @@ pub const fn library_fingerprint() -> u64 {
 /// not change with the manual.
 pub fn fingerprint() -> String {
     format!("{FINGERPRINT:016x}")
+}
+
+fn text_at(index: usize) -> &'static str {
+    TEXTS[index].get_or_init(|| {
+        let (_, range) = &FILES[index];
+        let bytes = decompress_to_vec(&COMPRESSED[range.clone()]).expect("build.rs compressed it");
+        String::from_utf8(bytes).expect("build.rs read it as a string")
+    })
 }
 
 fn belongs(part: Part, name: &str) -> bool {
@@ -115,7 +144,7 @@ fn workspace(manifest: &str, part: Part) -> String {
 
 /// The folders of all packages. The shop is a workspace of its own.
 fn packages() -> impl Iterator<Item = &'static str> {
-    let all = FILES.iter().filter_map(|(name, _)| name.strip_suffix("/Cargo.toml"));
+    let all = paths().filter_map(|name| name.strip_suffix("/Cargo.toml"));
     all.filter(|folder| folder.starts_with("crates/"))
 }
 
@@ -124,8 +153,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_file_has_its_original_text() {
+        let original = include_str!("../Cargo.toml");
+        let mut files = files_in("crates/build/sources/");
+
+        assert_eq!(text("crates/build/sources/Cargo.toml"), Some(original));
+        assert_eq!(files.next(), Some(("Cargo.toml", original)));
+        assert_eq!(text("crates/build/sources/missing.rs"), None);
+    }
+
+    #[test]
     fn the_workspace_has_the_packages_that_are_written() {
-        let manifest = FILES.iter().find(|(name, _)| *name == "Cargo.toml").unwrap().1;
+        let manifest = text("Cargo.toml").unwrap();
         let library = workspace(manifest, Part::Library);
         assert!(library.contains("\"crates/base/core\",\n"), "{library}");
         assert!(!library.contains("\"crates/cli\",\n"), "{library}");
@@ -137,10 +176,13 @@ mod tests {
         let profiles = program.split_once("[profile.").unwrap().1.lines();
         let names = profiles.filter_map(|line| line.split(['.', ' ']).next());
         for name in names.filter(|name| name.starts_with("splitbrain-")) {
-            let is_it = |(file, text): &(&str, &str)| {
+            let is_it = |(file, text): (&str, &str)| {
                 file.ends_with("/Cargo.toml") && text.contains(&format!("name = {name:?}"))
             };
-            assert!(FILES.iter().any(is_it), "cargo would warn about the profile for {name}");
+            assert!(
+                files_in("crates/").any(is_it),
+                "cargo would warn about the profile for {name}"
+            );
         }
     }
 }

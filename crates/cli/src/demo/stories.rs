@@ -54,13 +54,11 @@ pub(super) fn text(name: &str) -> Option<&'static str> {
 
 /// The names and titles of all stories.
 pub(super) fn titles() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let story = |(path, text): (&'static str, &'static str)| {
-        Some((
-            path.strip_prefix("demos/scenarios/")?.strip_suffix(EXTENSION)?,
-            text.lines().next()?,
-        ))
+    let story = |(file, text): (&'static str, &'static str)| {
+        Some((file.strip_suffix(EXTENSION)?, text.lines().next()?))
     };
-    let mut all: Vec<_> = splitbrain_sources::files().filter_map(story).collect();
+    let mut all: Vec<_> =
+        splitbrain_sources::files_in("demos/scenarios/").filter_map(story).collect();
     all.sort_by_key(|(name, _)| ORDER.iter().position(|it| it == name).unwrap_or(usize::MAX));
     all.into_iter()
 }

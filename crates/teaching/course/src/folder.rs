@@ -61,7 +61,7 @@ pub fn exercises() -> &'static [Folder] {
     ALL.get_or_init(|| {
         let name =
             |path: &'static str| path.strip_prefix("course/")?.strip_suffix("/exercise.toml");
-        let names = splitbrain_sources::files().filter_map(|(path, _)| name(path));
+        let names = splitbrain_sources::paths().filter_map(name);
         let names = names.filter(|name| !name.contains('/'));
         let read = |name| Folder::read(name).unwrap_or_else(|why| panic!("course/{name}: {why}"));
         let mut all: Vec<Folder> = names.map(read).collect();
@@ -92,9 +92,9 @@ impl Folder {
         };
         let settings = Settings::parse(text("exercise.toml")?)?;
         let bugs = format!("course/{name}/bugs/");
-        let bugs = splitbrain_sources::files().filter_map(|(path, text)| {
-            let bug = path.strip_prefix(&bugs)?.strip_suffix(".patch")?;
-            Some(Bug::read(bug, text).map_err(|why| SettingsError(format!("{path}: {why}"))))
+        let bugs = splitbrain_sources::files_in(&bugs).filter_map(|(file, text)| {
+            let bug = Bug::read(file.strip_suffix(".patch")?, text);
+            Some(bug.map_err(|why| SettingsError(format!("{bugs}{file}: {why}"))))
         });
         let both = unmarked(text("solution.rs")?);
         let both = both.map_err(|why| SettingsError(format!("solution.rs: {why}")))?;

@@ -286,9 +286,7 @@ pub(crate) fn design_note(directory: &str) -> &'static str {
 
 /// The files below a folder of the project, by their paths in it.
 fn below(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let folder = format!("course/{STORE}/{folder}/");
-    splitbrain_sources::files()
-        .filter_map(move |(path, text)| Some((path.strip_prefix(&folder)?, text)))
+    splitbrain_sources::files_in(&format!("course/{STORE}/{folder}/"))
 }
 
 /// The exercises, and then the steps of the project.

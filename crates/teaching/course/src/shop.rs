@@ -40,7 +40,7 @@ pub fn all() -> &'static [Folder] {
     ALL.get_or_init(|| {
         let name =
             |path: &'static str| path.strip_prefix("course/shop/")?.strip_suffix("/exercise.toml");
-        let names = splitbrain_sources::files().filter_map(|(path, _)| name(path));
+        let names = splitbrain_sources::paths().filter_map(name);
         let read = |name| read(name).unwrap_or_else(|why| panic!("course/shop/{name}: {why}"));
         let mut all: Vec<Folder> = names.map(read).collect();
         all.sort_by_key(|folder| folder.settings.order);
@@ -51,9 +51,9 @@ pub fn all() -> &'static [Folder] {
 fn read(short: &'static str) -> Result<Folder, String> {
     let (name, wrong) = (format!("{SHOP}-{short}").leak(), format!("course/shop/{short}/wrong/"));
     let settings = Settings::parse(text(short, "exercise.toml")).map_err(|why| why.to_string())?;
-    let bugs = splitbrain_sources::files().filter_map(|(path, patch)| {
-        let name = path.strip_prefix(&wrong)?.strip_suffix(".patch")?;
-        Some(bug(name, patch).map_err(|why| format!("{path}: {why}")))
+    let bugs = splitbrain_sources::files_in(&wrong).filter_map(|(file, patch)| {
+        let name = file.strip_suffix(".patch")?;
+        Some(bug(name, patch).map_err(|why| format!("{wrong}{file}: {why}")))
     });
     let kind = if text(short, incident::FILE).is_empty() { Kind::SERVICE } else { Kind::INCIDENT };
     Ok(Folder {

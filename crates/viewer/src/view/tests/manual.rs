@@ -39,7 +39,7 @@ fn a_wrong_name_gets_the_nearest() {
 #[test]
 fn every_file_of_the_manual_is_a_page() {
     let port = served();
-    let files = splitbrain_sources::files().filter_map(|(path, _)| path.strip_prefix("docs/"));
+    let files = splitbrain_sources::paths().filter_map(|path| path.strip_prefix("docs/"));
     for name in files.filter_map(|file| file.strip_suffix(".md")).filter(|it| *it != "README") {
         let page = get(port, &format!("/manual/{name}"));
         assert!(page.starts_with("HTTP/1.1 200"), "{name}");
@@ -75,7 +75,7 @@ fn every_command_that_names_a_page_opens_one() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
     let others = ["README.md", "demos/README.md", "demos/python/splitbrain.py"]
         .map(|path| (path, std::fs::read_to_string(root.join(path)).unwrap()));
-    let mut texts: Vec<(&str, &str)> = splitbrain_sources::files().collect();
+    let mut texts: Vec<(&str, &str)> = splitbrain_sources::files_in("").collect();
     texts.extend(others.iter().map(|(path, text)| (*path, text.as_str())));
     let (mut count, mut wrong) = (0, Vec::new());
     for (path, text) in texts.into_iter().filter(|(path, _)| !path.ends_with("Cargo.toml")) {

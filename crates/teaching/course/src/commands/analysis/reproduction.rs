@@ -60,10 +60,8 @@ pub(super) fn ensure_no_outside_servers(analysis: &Path, stop: &AtomicBool) -> R
 pub(super) fn write(directory: &Path, script: &str) -> Result<()> {
     let directory = directory.join(FOR_MAINTAINERS);
 
-    for (path, text) in splitbrain_sources::files() {
-        if let Some(name) = path.strip_prefix(HARNESS) {
-            paths::write(&directory.join(name), text)?;
-        }
+    for (name, text) in splitbrain_sources::files_in(HARNESS) {
+        paths::write(&directory.join(name), text)?;
     }
     paths::write(&directory.join(SCRIPT), script)
 }

@@ -98,16 +98,14 @@ pub(super) fn unchanged(directory: &Path, settings: &Settings) -> Option<String>
 }
 
 fn files_in(starter: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let prefix = format!("course/analysis/{starter}/");
-
-    splitbrain_sources::files().filter_map(move |(path, text)| {
+    splitbrain_sources::files_in(&format!("course/analysis/{starter}/")).map(|(name, text)| {
         // Under their real names, these would keep the directory out of splitbrain's own package.
-        let name = match path.strip_prefix(&prefix)? {
+        let name = match name {
             "package.toml" => "Cargo.toml",
             "package.lock" => "Cargo.lock",
             name => name,
         };
-        Some((name, text))
+        (name, text)
     })
 }
 

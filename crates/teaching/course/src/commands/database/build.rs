@@ -90,10 +90,7 @@ pub(super) fn client(
     stop: &AtomicBool,
     show: &(dyn Fn(&str) + Sync),
 ) -> Result<PathBuf> {
-    let files = splitbrain_sources::files();
-    let files = Vec::from_iter(
-        files.filter_map(|(path, text)| Some((path.strip_prefix(CLIENT_SOURCES)?, text))),
-    );
+    let files = Vec::from_iter(splitbrain_sources::files_in(CLIENT_SOURCES));
 
     let client = database.root.join(CLIENT);
     let (stamp, version) =

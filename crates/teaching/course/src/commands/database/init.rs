@@ -65,9 +65,7 @@ pub fn init_database(directory: &Path) -> Result<u8> {
 
 /// Git ignores the briefs, so a clone and a new version of splitbrain both get them here.
 pub(super) fn write_briefs(database: &Database) -> Result<()> {
-    for (path, text) in splitbrain_sources::files() {
-        let Some(name) = path.strip_prefix("course/database/briefs/") else { continue };
-
+    for (name, text) in splitbrain_sources::files_in("course/database/briefs/") {
         let file = database.root.join(BRIEFS).join(name);
         let text = format!("{text}\n{}\n", paths::OUR_TEXT);
 

@@ -18,8 +18,9 @@ pub(crate) fn at(path: &Path) -> Option<&Path> {
 
 /// Writes the missing files of one demo, or of all of them.
 pub(crate) fn init(directory: &Path) -> Result<u8> {
-    let files = || splitbrain_sources::files().filter(|it| Path::new(it.0).starts_with(directory));
-    let tests = files().map(|(path, _)| path).filter(|path| path.ends_with("/system.toml"));
+    let files =
+        || splitbrain_sources::paths().filter(|path| Path::new(path).starts_with(directory));
+    let tests = files().filter(|path| path.ends_with("/system.toml"));
     let commands = Vec::from_iter(tests.map(|path| format!("  splitbrain sim {path}\n"))).concat();
     let name = directory.display();
     ensure!(
@@ -27,8 +28,8 @@ pub(crate) fn init(directory: &Path) -> Result<u8> {
         "{name} is not a demo; get them all with 'splitbrain init {DIRECTORY}'"
     );
     let done = if directory.exists() { "Added any missing files to" } else { "Created" };
-    for (path, text) in files().filter(|(path, _)| !Path::new(path).exists()) {
-        paths::write(Path::new(path), text)?;
+    for path in files().filter(|path| !Path::new(path).exists()) {
+        paths::write(Path::new(path), splitbrain_sources::text(path).unwrap_or_default())?;
     }
     say(&format!("{done} {name}. To try it, run:\n\n{commands}"))?;
     Ok(0)

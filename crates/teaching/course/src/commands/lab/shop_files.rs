@@ -155,10 +155,8 @@ pub(crate) fn ensure_ours(root: &Path) -> Result<()> {
 /// Writes the test for the learner's language. Returns the system file in the lab folder.
 pub(crate) fn write_test(root: &Path, folder: &Folder, code: Code) -> Result<PathBuf> {
     ensure_ours(root)?;
-    for (path, text) in splitbrain_sources::files() {
-        if let Some(file) = path.strip_prefix("course/shop/given/") {
-            update(&root.join(SHOP).join(file), text)?;
-        }
+    for (file, text) in splitbrain_sources::files_in("course/shop/given/") {
+        update(&root.join(SHOP).join(file), text)?;
     }
     let previous = previous_release(folder).unwrap_or_default();
     let [service, previous] = match paths::language(root, folder) {
@@ -188,10 +186,8 @@ pub(crate) fn write_test(root: &Path, folder: &Folder, code: Code) -> Result<Pat
 /// An incident's scripts give away its cause, so they go in a hidden directory.
 fn write_incident(home: &Path, folder: &Folder, code: Code, system: &str) -> Result<()> {
     let scripts = format!("course/shop/{}/test/", folder.short_name());
-    for (path, text) in splitbrain_sources::files() {
-        if let Some(file) = path.strip_prefix(&scripts) {
-            update(&home.join(".test").join(file), text)?;
-        }
+    for (file, text) in splitbrain_sources::files_in(&scripts) {
+        update(&home.join(".test").join(file), text)?;
     }
     if code == Code::Original {
         let mut files = Language::ALL.into_iter().flat_map(|it| folder.shop_skeleton(it));

@@ -116,9 +116,7 @@ pub(super) fn embedded(file: &str) -> Result<&'static str> {
 
 /// The files in `course/shift` whose paths start with `prefix`, which is removed from them.
 pub(super) fn embedded_files(prefix: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    splitbrain_sources::files().filter_map(move |(path, text)| {
-        Some((path.strip_prefix("course/shift/")?.strip_prefix(prefix)?, text))
-    })
+    splitbrain_sources::files_in(&format!("course/shift/{prefix}"))
 }
 
 #[cfg(test)]
