@@ -466,11 +466,11 @@ impl State {
             writers.sort_unstable_by_key(|node| at(*node));
             for pair in writers.windows(2) {
                 let possible = tried.put(plan, pair[0], pair[1], Because::Tried);
-                debug_assert!(possible.is_ok(), "a row has no circle");
+                assert!(possible.is_ok(), "a row has no circle");
             }
         }
         let possible = tried.spread(plan);
-        debug_assert!(possible.is_ok(), "a row has no circle");
+        assert!(possible.is_ok(), "a row has no circle");
         let misses = plan.reads().find(|(_, reader, writer, other)| {
             let is_newer = *writer == INITIAL || at(*other) > at(*writer);
             is_newer && tried.is_before(*other, *reader)
