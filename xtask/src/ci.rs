@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 
 use crate::plan;
-use crate::tree::Tree;
+use crate::tree::{NO_FALLBACKS, Tree};
 use jobs::Job;
 use queue::{CatchUp, Entry};
 use runner::{Outcome, Runner};
@@ -93,7 +93,7 @@ fn execute(
     let xtask = env::current_exe()?;
     let command = |job: &Job| {
         let mut command = Command::new(&xtask);
-        command.args(["ci", &job.name, "--steps"]);
+        command.args(["ci", &job.name, "--steps"]).env(NO_FALLBACKS, "1");
         // These would change what a job tests, or let it rewrite what it should check.
         for variable in [steps::ONLY, steps::SAMPLE, steps::SLOW, "UPDATE"] {
             command.env_remove(variable);

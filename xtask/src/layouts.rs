@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 
 use crate::plan::Step;
-use crate::tree::Tree;
+use crate::tree::{NO_FALLBACKS, Tree};
 
 /// A way in which nodes are compiled.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -100,7 +100,8 @@ impl<'a> User<'a> {
     }
 
     fn begins(&self) -> Result<()> {
-        for line in [&["demo"][..], &["splitbrain", "--version"]] {
+        let lab = self.folder.join("learned").display().to_string();
+        for line in [&["demo"][..], &["splitbrain", "--version"], &["learn", &lab]] {
             let status = self.command("cargo").args(line).stdout(Stdio::null()).status()?;
             ensure!(status.success(), "`cargo {}` ends with {status}", line.join(" "));
         }
@@ -153,7 +154,10 @@ impl<'a> User<'a> {
         match self.way {
             Way::Usual => &mut command,
             Way::Newest => command.envs(NEWEST),
-            Way::Broken => command.env("RUSTC", self.target.join("toolchain/bin/rustc")),
+            Way::Broken => {
+                let rustc = self.target.join("toolchain/bin/rustc");
+                command.env("RUSTC", rustc).env_remove(NO_FALLBACKS)
+            }
         };
         command
     }

@@ -7,6 +7,9 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use walkdir::{DirEntry, WalkDir};
 
+/// The variable that makes splitbrain fail where it would otherwise work around a failure.
+pub(crate) const NO_FALLBACKS: &str = "SPLITBRAIN_NO_FALLBACKS";
+
 /// The files of the project.
 pub(crate) struct Tree {
     pub(crate) root: PathBuf,

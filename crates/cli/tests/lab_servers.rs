@@ -107,6 +107,8 @@ fn the_first_two_stages_survive_kill_9_on_real_servers() {
 
 #[test]
 fn an_export_of_the_first_stage_is_a_working_project() {
+    const NO_FALLBACKS: &str = "SPLITBRAIN_NO_FALLBACKS";
+
     let lab = Lab::new("lab-of-exports");
     let export = Lab(lab.0.with_file_name("exported-store"));
     _ = fs::remove_dir_all(&export.0);
@@ -123,9 +125,9 @@ fn an_export_of_the_first_stage_is_a_working_project() {
     export.says("verify .", 0, "This excludes provided/");
 
     export.write("src/mine.rs", "// Written in the export.");
-    // If the WebAssembly build fails, the demo falls back to recorded runs.
+    // If the WebAssembly build fails, the demo falls back to recorded runs, except in CI.
     command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", "--fail");
-    assert!(command.output().unwrap().status.success());
+    assert!(command.env_remove(NO_FALLBACKS).output().unwrap().status.success());
     assert!(export.read("splitbrain/report/index.html").contains("\"films\":["));
     assert_eq!(export.read(".splitbrain/previous/1/src/mine.rs"), "// Written in the export.");
     assert!(!export.0.join("src/mine.rs").exists());
@@ -136,6 +138,9 @@ fn an_export_of_the_first_stage_is_a_working_project() {
     let launcher = Launcher::start(&export, &mut cargo, 23_200);
     launcher.expect(1, "SET a 7", "+OK");
     launcher.stop();
+
+    let strict = command.env(NO_FALLBACKS, "1").output().unwrap();
+    assert!(String::from_utf8_lossy(&strict.stderr).contains("forbids a fallback"), "{strict:?}");
 }
 
 fn lab_with_real_servers() -> Lab {

@@ -23,6 +23,7 @@ pub mod topics;
 
 // How it is compiled, and where.
 mod cache;
+pub mod fallback;
 mod library;
 mod lint;
 pub mod process;

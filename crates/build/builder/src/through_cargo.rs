@@ -16,6 +16,7 @@ use anyhow::{Context, Result};
 use splitbrain_term::CLEAR_LINE;
 use toml::{Table, Value};
 
+use crate::fallback;
 use crate::workspace::{self, Workspace};
 
 /// The name of the package and of its program.
@@ -30,8 +31,10 @@ pub(crate) fn folder(workspace: &Workspace) -> PathBuf {
 /// compiler has said.
 ///
 /// # Errors
-/// When there is no compiler, or the user's cache cannot be written.
+/// When there is no compiler, the user's cache cannot be written, or fallbacks are forbidden.
 pub fn announce(why: &str) -> Result<()> {
+    fallback::permit(why)?;
+
     let folder = folder(&workspace::program()?);
     fs::create_dir_all(&folder)?;
     let file = folder.join("why.txt");

@@ -12,6 +12,7 @@ use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result, ensure};
+use splitbrain_builder::fallback;
 use splitbrain_runner::COULD_NOT_RUN;
 use splitbrain_search::Session;
 use splitbrain_term::text::shown;
@@ -126,7 +127,10 @@ fn build_and_measure(
         show("");
         match row {
             Ok(row) => rows.push(row),
-            Err(why) => write_err(&format!("warning: left out a comparison: {why:#}\n"))?,
+            Err(why) => {
+                fallback::permit(&format!("{why:#}"))?;
+                write_err(&format!("warning: left out a comparison: {why:#}\n"))?;
+            }
         }
     }
 

@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
-use splitbrain_builder::workspace;
+use splitbrain_builder::{fallback, workspace};
 
 use super::demo_scenarios;
 use super::export_files::INDEX;
@@ -64,6 +64,9 @@ pub(super) fn stage(portfolio: &Portfolio<'_>, name: &str, desk: &Path) -> Resul
             let why = format!("{why:#}");
             _ = writeln!(warnings, "The demo can only play recorded runs: {}", why.trim_end());
         }
+    }
+    if !warnings.is_empty() {
+        fallback::permit(&warnings)?;
     }
     Ok((data, warnings))
 }
