@@ -161,8 +161,12 @@ const CHORES: [Chore; 21] = [
     },
     Chore {
         name: "manual",
-        about: "the console examples of the manual: whether the program prints what they show",
-        options: &[("--only=PAGES", "only these pages: `test/node,look/viewer`")],
+        about: "the commands in the manual: whether the program does what the pages show",
+        options: &[
+            ("--only=PAGES", "only these pages: `test/node,look/viewer`"),
+            ("--parse", "run nothing; check that the program accepts each command's arguments"),
+            ("--program=FILE", "use this splitbrain binary instead of building one"),
+        ],
         run: manual::run,
     },
     Chore {

@@ -3,9 +3,14 @@
 //! RULES       The `console` blocks of a page run in order, without a shell, as a reader would type
 //!             them: in a new folder outside the repository, which has only a copy of `demos/`.
 //!             A command is `splitbrain ...`, or `cd FOLDER`. It must end by itself.
+//!             The page's script in `tools/manual`, if it has one, then runs its other commands.
 //! READ NEXT   examples.rs
 
+pub(crate) mod commands;
+
+use std::env;
 use std::fs::{self, File};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -17,6 +22,7 @@ use tempfile::TempDir;
 
 use crate::examples::{Example, examples};
 use crate::tree::Tree;
+use commands::{SPLITBRAIN, Shown};
 
 /// The folder of the manual.
 pub(crate) const FOLDER: &str = "docs/";
@@ -24,6 +30,9 @@ pub(crate) const FOLDER: &str = "docs/";
 pub(crate) const INDEX: &str = "docs/README.md";
 /// Documentation for contributors, which is left out of the index, the sidebar and the search.
 pub(crate) const INTERNALS: &str = "docs/internals/";
+
+/// The directory with the pages' scripts.
+const SCRIPTS: &str = "tools/manual/";
 
 const THREADS: usize = 2;
 /// The time after which a command counts as one that never ends, such as a server. The first
@@ -44,20 +53,34 @@ pub(crate) struct Listed<'a> {
 
 /// Runs the examples of all pages, or of those after `--only=`.
 pub(crate) fn run(tree: &Tree, options: &[String]) -> Result<bool> {
-    let Some(only) = options.iter().find_map(|option| option.strip_prefix("--only=")) else {
-        return check(tree);
+    let value = |name: &str| options.iter().find_map(|option| option.strip_prefix(name));
+    let program = match value("--program=") {
+        Some(file) => std::path::absolute(file)?,
+        None => tree.splitbrain()?,
+    };
+    if options.iter().any(|option| option == "--parse") {
+        return commands_parse(tree, &program);
+    }
+    let Some(only) = value("--only=") else {
+        return check_pages(tree, &program, &pages(tree).collect::<Vec<_>>());
     };
     let find = |name: &str| {
         let file =
             format!("{FOLDER}{}.md", name.trim_start_matches(FOLDER).trim_end_matches(".md"));
         pages(tree).find(|page| *page == file).with_context(|| format!("there is no {file}"))
     };
-    check_pages(tree, &only.split(',').map(find).collect::<Result<Vec<_>>>()?)
+    check_pages(tree, &program, &only.split(',').map(find).collect::<Result<Vec<_>>>()?)
 }
 
-/// Runs the examples of all pages. Returns whether each prints the text that is shown.
-fn check(tree: &Tree) -> Result<bool> {
-    check_pages(tree, &pages(tree).collect::<Vec<_>>())
+/// The README, and the pages that are written for users.
+pub(crate) fn user_docs(tree: &Tree) -> impl Iterator<Item = &str> {
+    pages(tree).filter(|page| !page.starts_with(INTERNALS)).chain(["README.md"])
+}
+
+/// The script that runs the commands outside a page's `console` blocks, if there is one.
+pub(crate) fn script_of<'a>(tree: &'a Tree, page: &str) -> Option<&'a str> {
+    let script = format!("{SCRIPTS}{}.sh", page.strip_prefix(FOLDER)?.strip_suffix(".md")?);
+    tree.ending(".sh").find(|file| *file == script)
 }
 
 /// The files of all pages, with the index.
@@ -82,13 +105,33 @@ pub(crate) fn listed(index: &str) -> Vec<Listed<'_>> {
     all
 }
 
-fn check_pages(tree: &Tree, pages: &[&str]) -> Result<bool> {
-    let program = tree.splitbrain()?;
+/// Returns whether the program accepts the arguments of every `splitbrain` command in the docs.
+fn commands_parse(tree: &Tree, program: &Path) -> Result<bool> {
+    let reader = Reader::new(tree, "commands")?;
+    let (mut total, mut rejected) = (0, 0);
+    for page in user_docs(tree) {
+        let shown = commands::shown(&tree.text(page)?).into_iter();
+        for Shown { line, command, .. } in shown.filter(|it| it.command.program() == SPLITBRAIN) {
+            // The parser rejects a wrong argument before it gets to `--help`.
+            let mut help = tree.program(&program.to_string_lossy(), &command.literal_arguments());
+            let (status, _, errors) = reader.output(help.arg("--help"))?;
+            total += 1;
+            if status != 0 {
+                println!("{page}:{line}: {command}\n{errors}");
+                rejected += 1;
+            }
+        }
+    }
+    println!("manual: {total} commands, {rejected} that the program rejects");
+    Ok(rejected == 0)
+}
+
+fn check_pages(tree: &Tree, program: &Path, pages: &[&str]) -> Result<bool> {
     let next = AtomicUsize::new(0);
     let work = || -> Result<Vec<&str>> {
         let mut failed = Vec::new();
         while let Some(page) = pages.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let is_right = check_page(tree, &program, page).with_context(|| (*page).to_owned())?;
+            let is_right = check_page(tree, program, page).with_context(|| (*page).to_owned())?;
             failed.extend((!is_right).then_some(*page));
         }
         Ok(failed)
@@ -110,7 +153,8 @@ fn check_pages(tree: &Tree, pages: &[&str]) -> Result<bool> {
 fn check_page(tree: &Tree, program: &Path, page: &str) -> Result<bool> {
     let text = tree.text(page)?;
     let examples = examples(&text)?;
-    if examples.is_empty() {
+    let script = script_of(tree, page);
+    if examples.is_empty() && script.is_none() {
         return Ok(true);
     }
     let mut reader = Reader::new(tree, page)?;
@@ -123,6 +167,11 @@ fn check_page(tree: &Tree, program: &Path, page: &str) -> Result<bool> {
             said += &format!("{page}:{}: {why:#}\n", example.line_in(&text));
             is_right = false;
         }
+    }
+    if let Some(script) = script {
+        let (status, printed, errors) = reader.run_script(tree, program, page, script)?;
+        said += &format!("{script}:\n{printed}{errors}");
+        is_right &= status == 0;
     }
     print!("{said}");
     Ok(is_right)
@@ -163,6 +212,26 @@ impl Reader {
             Some(wrong) if errors.is_empty() => bail!("{wrong}"),
             Some(wrong) => bail!("{wrong}its standard error, which is not compared:\n{errors}"),
         }
+    }
+
+    /// Runs a page's script where its examples ended, with `program` on `PATH`.
+    fn run_script(
+        &self,
+        tree: &Tree,
+        program: &Path,
+        page: &str,
+        script: &str,
+    ) -> Result<(i32, String, String)> {
+        let bin = self.scratch.path().join("bin");
+        fs::create_dir(&bin)?;
+        symlink(program, bin.join(SPLITBRAIN))?;
+        let inherited = env::var_os("PATH").context("PATH is not set")?;
+        let path = env::join_paths([bin].into_iter().chain(env::split_paths(&inherited)))?;
+
+        let mut bash = tree.program("bash", &[]);
+        bash.arg(tree.root.join(SCRIPTS).join("run.sh")).arg(tree.root.join(script));
+        bash.env("PATH", path).env("CLONE", &tree.root).env("PAGE", tree.root.join(page));
+        self.output(&mut bash)
     }
 
     fn change_folder(&mut self, example: &Example) -> Result<()> {

@@ -5,6 +5,7 @@
 //! the list can only shrink.
 
 mod circles;
+mod commands_run;
 mod documents;
 mod findings;
 mod manifest;
@@ -37,7 +38,7 @@ impl Complaint {
 /// A check: its name, and what it finds.
 type Check = (&'static str, fn(&Tree) -> Result<Vec<Complaint>>);
 
-const CHECKS: [Check; 24] = [
+const CHECKS: [Check; 25] = [
     ("dependencies between crates", manifests::arrows),
     ("dependencies of learners' crates", manifests::light),
     ("dependencies have reasons", manifests::reasons),
@@ -46,6 +47,7 @@ const CHECKS: [Check; 24] = [
     ("facts decide, not names", sources::facts),
     ("one program to install", manifests::programs),
     ("every test is run", tests_run::all_are_run),
+    ("every documented command is run", commands_run::all_are_run),
     ("authority to do I/O", sources::authority),
     ("files begin with an explanation", sources::explanation),
     ("columns", sources::columns),

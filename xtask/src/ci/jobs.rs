@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use super::steps;
 use crate::plan::Step;
 use crate::tree::Tree;
-use crate::{layouts, protocols, scripts};
+use crate::{layouts, manual, protocols, scripts};
 
 /// Returns a job's steps. The argument is what follows the slash in the job's name.
 type Steps = for<'a> fn(&'a Tree, &str) -> Vec<Step<'a>>;
@@ -265,15 +265,13 @@ pub(super) fn all(tree: &Tree) -> Result<Vec<Job>> {
         let finder = if KNOWN_BUG_GROUPS.contains(&group) { BUG_FINDER_PATHS } else { "" };
         add(group, steps, members, &format!("{paths} {finder}"))?;
     }
+    let has_script = |page: &&str| manual::script_of(tree, &format!("docs/{page}.md")).is_some();
     let has_examples = |page: &&str| {
         tree.text(&format!("docs/{page}.md")).is_ok_and(|it| it.contains("```console"))
     };
-    add(
-        "page",
-        steps::page,
-        matching(tree, "docs/*.md").filter(has_examples).collect(),
-        "docs/*.md",
-    )?;
+    let (scripted, others): (Vec<_>, Vec<_>) = matching(tree, "docs/*.md").partition(has_script);
+    add("page", steps::page, scripted, "docs/*.md tools/manual/*.sh tools/manual/run.sh")?;
+    add("page", steps::page, others.into_iter().filter(has_examples).collect(), "docs/*.md")?;
     let briefs = matching(tree, "course/database/briefs/*.md");
     let milestones = briefs.filter_map(|brief| Some(brief.split_once('-')?.1));
     add("milestone", steps::milestone, milestones.collect(), MILESTONE_PATHS)?;

@@ -23,7 +23,7 @@ pub(super) const SLOW: &str = "SLOW";
 const NODES: &str = "--only=abd,broadcast,cache,chandy-lamport,g-counter,paxos,primary-backup,\
                      raft-basic,read-committed,swim,two-phase-commit";
 pub(super) const EXERCISES: &str = "echo,election,framing,two-phase-commit,store-log,store-resp";
-const PAGES: &str = "--only=start/first-exercise,start/first-failure,test/any-language,test/node";
+const PAGES: &str = "--only=start/first-exercise,start/first-failure,test/any-language,test/load";
 const CHAPTERS: &str = "--only=preface.md,queues.md,retries.md";
 
 // Nextest filters that divide a test target between jobs.
@@ -137,6 +137,7 @@ pub(super) fn docs<'a>(tree: &'a Tree, _: &str) -> Vec<Step<'a>> {
         build(tree),
         Step::call("readme", || readme::check(tree), OUTPUT),
         chore(tree, "manual", manual::run, &[PAGES], OUTPUT),
+        chore(tree, "commands", manual::run, &["--parse"], "Correct the command in the page."),
         chore(tree, "guide", guide::run, &["--check", CHAPTERS], GUIDE),
         chore(tree, "tour", tour::run, &["--check"], "Run `cargo xtask tour`."),
     ]
@@ -402,7 +403,23 @@ pub(super) fn release<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
 
 pub(super) fn project<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {
     let remedy = "Each line with ✗ names a test and its log: see demos/projects/README.md.";
-    with_program(tree, projects::run, &[&format!("--only={name}")], remedy)
+    let mut steps = with_program(tree, projects::run, &[&format!("--only={name}")], remedy);
+
+    // The manual shows two more commands, each for one project.
+    match name {
+        "kysely" => {
+            let options = ["--only=kysely", "--standalone"];
+            steps.push(chore(tree, "standalone", projects::run, &options, remedy));
+        }
+        "celery" => {
+            let script = ["demos/projects/compare_queues.py", "--only=celery", "--program"];
+            let mut compare = tree.program("python3", &script);
+            compare.arg(tree.file_of("splitbrain"));
+            steps.push(Step::run("compare", compare, "Its reports are in target/demos/projects."));
+        }
+        _ => {}
+    }
+    steps
 }
 
 pub(super) fn page<'a>(tree: &'a Tree, name: &str) -> Vec<Step<'a>> {

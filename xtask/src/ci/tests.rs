@@ -231,3 +231,17 @@ fn every_job_has_steps_files_and_documentation() {
     let plan = report::by_status(&queue::order(&tree, &Vec::from_iter(&all), "HEAD").unwrap());
     assert!(plan.lines().all(|line| line.len() <= 80));
 }
+
+#[test]
+fn the_jobs_that_run_the_manuals_commands_exist() {
+    let tree = Tree::find().unwrap();
+    let all = jobs::all(&tree).unwrap();
+    let pages: toml::Table = tree.text("tools/manual/elsewhere.toml").unwrap().parse().unwrap();
+    let entries = pages.values().flat_map(|page| page.as_table().unwrap().values());
+    let names = Vec::from_iter(entries.filter_map(|entry| entry.get(0)?.as_str()));
+
+    assert!(names.contains(&"unit"));
+    for name in names {
+        assert!(all.iter().any(|job| job.matches(name)), "there is no job `{name}`");
+    }
+}

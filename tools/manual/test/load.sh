@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+
+expect 0 'capacity' splitbrain sim abd --sweep
