@@ -19,10 +19,11 @@ const RUFF_ENVIRONMENT: &str = "target/ruff";
 
 /// Python programs, each as the path prefixes of its files. mypy checks them separately, because
 /// many files have the same name. A `*` stands for each directory in turn.
-const PYTHON_PROGRAMS: [&str; 4] = [
+const PYTHON_PROGRAMS: [&str; 5] = [
     "course/analysis/reproduction/",
     "course/shift/test/ course/shop/given/oncall.py",
     "crates/services/stack-run/src/backend/hooks/python/",
+    "tools/benches/commands.py tools/benches/waits/",
     "tools/docker/",
 ];
 /// The same, for the programs that import third-party libraries.
