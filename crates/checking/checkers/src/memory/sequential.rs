@@ -133,6 +133,8 @@ struct Search<'a> {
     several: bool,
     taken: Vec<Taken>,
     longest: Vec<Taken>,
+    /// The number of steps at the start of `taken` that `longest` is known to have, too.
+    shared: usize,
     visited: Table<Box<[u32]>, ()>,
 }
 
@@ -175,6 +177,7 @@ impl<'a> Search<'a> {
             required,
             taken: Vec::new(),
             longest: Vec::new(),
+            shared: 0,
             visited: Table::default(),
         }
     }
@@ -183,9 +186,7 @@ impl<'a> Search<'a> {
         let mut choices: Vec<Choice> = Vec::new();
         loop {
             self.take_reads();
-            if self.taken.len() > self.longest.len() {
-                self.longest.clone_from(&self.taken);
-            }
+            self.remember_longest();
             if self.required == 0 {
                 return Searched::Found;
             }
@@ -211,6 +212,15 @@ impl<'a> Search<'a> {
                 }
                 choices.pop();
             }
+        }
+    }
+
+    /// Copies only the new steps, because the order of a valid history grows at every turn.
+    fn remember_longest(&mut self) {
+        if self.taken.len() > self.longest.len() {
+            self.longest.truncate(self.shared);
+            self.longest.extend_from_slice(&self.taken[self.shared..]);
+            self.shared = self.taken.len();
         }
     }
 
@@ -278,6 +288,7 @@ impl<'a> Search<'a> {
 
     fn untake(&mut self) {
         let Some(Taken { session, before }) = self.taken.pop() else { return };
+        self.shared = self.shared.min(self.taken.len());
         self.frontier[session] -= 1;
         let Some(step) = self.next(session) else { return };
         self.count(step, true);
