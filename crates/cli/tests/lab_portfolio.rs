@@ -110,6 +110,23 @@ fn linked_evidence_is_published_and_dead_links_become_text() {
 }
 
 #[test]
+fn a_report_only_regrades_changed_solutions() {
+    let lab = Lab::new("portfolio-of-saved-grades");
+    let solution = exercises().iter().find(|one| one.name == "echo").unwrap().solution;
+    let (source, program) = ("exercises/echo/echo.rs", lab.0.join("target/splitbrain/echo"));
+    lab.write(source, solution);
+    lab.says("check echo", 0, "");
+    fs::remove_file(&program).unwrap();
+
+    lab.says("report", 0, "has 1 exercise");
+    assert!(!program.exists(), "nothing is compiled");
+    lab.says("verify .", 0, "confirmed");
+
+    lab.write(source, &solution.replace("EchoOk { echo }", "EchoOk { echo: echo + \"!\" }"));
+    lab.says("report", 3, "left out echo");
+}
+
+#[test]
 fn the_warm_up_is_left_out_and_only_a_blank_start_has_a_share() {
     let lab = Lab::new("portfolio-of-exercises");
     let solution = |name| exercises().iter().find(|one| one.name == name).unwrap().solution;

@@ -108,7 +108,7 @@ enum Scope {
     Store,
 }
 
-/// Grades everything that is solved again, and writes the portfolio.
+/// Grades the solutions that have no current grade, and writes the portfolio.
 pub fn report(options: &Report) -> Result<u8> {
     if let Some(database) = Database::here() {
         return database::report(&database, options);
@@ -394,7 +394,11 @@ fn graded_solutions(
         }
         let program = lab.snapshot(folder);
         let saved = cache::load(&lab.root, &program, folder.name);
-        if let Some(graded) = saved.filter(|_| scope == Scope::Store) {
+        // A sandboxed test is deterministic, so repeating it would give the same grade.
+        let is_proven = lab.held_by(folder, &program.version()).contains(&Medal::Proven);
+        let is_settled = is_proven && folder.kind.is_sandboxed;
+        if let Some(graded) = saved.filter(|_| is_settled || scope == Scope::Store) {
+            warn_of_links(lab, folder, &program)?;
             claimed.push(Claim::new(lab, folder, &graded)?);
             folders.push(folder);
             continue;

@@ -159,7 +159,7 @@ impl Examined {
                 let attempt =
                     repairs::Attempt { folder, graded, snapshot: &self.snapshot, is_first };
                 kept = kept.and(attempt.note_repairs(&lab.root));
-                if folder.kind.package == Package::Store {
+                if folder.kind.package != Package::Shop {
                     kept = kept.and(super::cache::save(&lab.root, &self.snapshot, graded));
                 }
                 if broken.is_none() {
