@@ -10,6 +10,7 @@ from .measure import ROOT, Prepare, Program, Row, Use, fixed, scaled
 
 BROADCAST = f"test -w broadcast --bin {ROOT}/demos/python/broadcast.py --rate 50"
 LONG_RUN = "--seed 3 --nodes 5 --operations {1000} --time-limit {30}"
+UNBOUNDED = "--expiries any --crashes any"
 EXPORTS = ["sbt", "events", "shiviz", "perfetto", "svg", "mermaid"]
 
 
@@ -80,7 +81,7 @@ ROWS = [
     scaled("sim-coverage", "sim raft --coverage --runs {30}", "passed"),
     scaled("sim-shrink", "sim primary-backup --operations {500} --time-limit {15}", "LIN-", 1),
     scaled("compare", "compare raft raft --luck 1 --runs {20}", "raft"),
-    scaled("explore", "explore raft --states {20000}", "states", status=2),
+    scaled("explore", f"explore raft {UNBOUNDED} --states {{20000}}", "states", status=2),
     scaled("campaign", "campaign echo --runs {2000} --out results", "passed"),
     Row("merge", "10 parts", merge),
     Row("build", "`echo`", build, scales=False),

@@ -74,5 +74,5 @@ ROWS = [
     Row("backup", f"{KEYS:,} keys", backup),
     Row("backup-check", f"{KEYS:,} keys", check_backup),
     Row("credentials", "3 servers", credentials),
-    scaled("chaos", "chaos --for {1}s", "passed"),
+    scaled("chaos", "chaos --faults crash --for {1}s", "passed"),
 ]

@@ -47,7 +47,7 @@ def fresh(program: Program, arguments: str, prints: str) -> Use:
 
 def draft(program: Program, scale: int) -> Use:
     service = {"image": "redis:7", "environment": {"MODE": "test"}}
-    services = {f"cache-{number}": service for number in range(3 * scale)}
+    services = {f"cache-{number}": service for number in range(2 * scale)}
     Path("compose.yaml").write_text(json.dumps({"services": services}))
     return lambda: program.write("init system.toml --host", "system.toml")
 
@@ -98,9 +98,10 @@ def bug_report(program: Program, scale: int) -> Use:
 
 
 SIZE = "2 requests"
+CHAOS = "chaos system.toml --runs 1 --faults none"
 CAMPAIGN = "campaign system.toml --runs 12 --short-runs --revision one --out results"
 ROWS = [
-    Row("system-draft", "3 services", draft),
+    Row("system-draft", "2 services", draft),
     Row("system-har", "10 requests", har),
     Row("system-record", "20 requests", record),
     Row("system-rules", SIZE, on_fixed_shop("init system.toml --rules", "carts")),
@@ -109,6 +110,6 @@ ROWS = [
     Row("system-bug", SIZE, find_race),
     Row("system-replay", SIZE, replay),
     Row("system-markdown", SIZE, bug_report),
-    Row("system-chaos", SIZE, on_fixed_shop("chaos system.toml --runs 1", "passed")),
+    Row("system-chaos", SIZE, on_fixed_shop(CHAOS, "passed")),
     Row("system-campaign", SIZE, on_fixed_shop(CAMPAIGN, "passed"), scales=False),
 ]
