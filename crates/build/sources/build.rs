@@ -108,11 +108,15 @@ fn main() -> io::Result<()> {
     let hash = list.hash;
     add_folders(vec![MANUAL.into(), TOUR.into()], &mut list)?;
     add_appendices(&mut list)?;
+    let mut by_path = Vec::from_iter(0..list.paths.len());
+    by_path.sort_by_key(|index| &list.paths[*index]);
+
     let files = list.files;
     let library: Vec<String> = packages(&[&LIBRARY[..], &TOPICS].concat());
     let text = format!(
         "static FILES: &[(&str, Range<usize>)] = &[\n{files}];\nconst FINGERPRINT: u64 = {hash:#x};\n\
-         const LINKED: u64 = {linked:#x};\nconst LIBRARY: &[&str] = &{library:?};\n"
+         const LINKED: u64 = {linked:#x};\nconst LIBRARY: &[&str] = &{library:?};\n\
+         static BY_PATH: &[usize] = &{by_path:?};\n"
     );
     fs::write(out_dir()?.join("texts.bin"), list.compressed)?;
     fs::write(out_dir()?.join("files.rs"), text)
@@ -121,6 +125,7 @@ fn main() -> io::Result<()> {
 /// The list of files so far.
 struct Listed {
     files: String,
+    paths: Vec<String>,
     compressed: Vec<u8>,
     /// The hash of all names and texts (FNV-1a). It identifies this state of the sources. It is not
     /// secure against forgery, and need not be.
@@ -129,7 +134,8 @@ struct Listed {
 
 impl Default for Listed {
     fn default() -> Self {
-        Self { files: String::new(), compressed: Vec::new(), hash: 0xCBF2_9CE4_8422_2325 }
+        let (files, paths, compressed) = Default::default();
+        Self { files, paths, compressed, hash: 0xCBF2_9CE4_8422_2325 }
     }
 }
 
@@ -201,6 +207,8 @@ fn add_appendices(list: &mut Listed) -> io::Result<()> {
 }
 
 fn embed(name: &str, text: &str, list: &mut Listed) -> io::Result<()> {
+    list.paths.push(name.into());
+
     let start = list.compressed.len();
     list.compressed.extend(compress_to_vec(text.as_bytes(), COMPRESSION_LEVEL));
     let end = list.compressed.len();

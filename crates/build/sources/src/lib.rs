@@ -18,7 +18,8 @@ use miniz_oxide::inflate::decompress_to_vec;
 
 // FILES contains the path of each file in the workspace, and its range in COMPRESSED. FINGERPRINT
 // is the hash of all of them but the manual, and LINKED the hash of the packages with which nodes
-// are linked. LIBRARY has the directories of `Part::Library`.
+// are linked. LIBRARY has the directories of `Part::Library`, and BY_PATH the indexes of FILES in
+// the order of their paths.
 include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
 // The optimizer would copy a `const` into every place that uses it.
@@ -66,7 +67,7 @@ pub fn lock() -> &'static str {
 /// The text of the file with this path in the workspace. The program takes the guide, the manual
 /// and the scripts of its pages from here, so that it contains them only once.
 pub fn text(path: &str) -> Option<&'static str> {
-    FILES.iter().position(|(name, _)| *name == path).map(text_at)
+    indexes_with(path).next().filter(|index| FILES[*index].0 == path).map(text_at)
 }
 
 /// The path of every file.
@@ -76,11 +77,11 @@ pub fn paths() -> impl Iterator<Item = &'static str> {
 
 /// The files whose paths start with `prefix`: the rest of each path, and its text.
 pub fn files_in(prefix: &str) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
-    let prefix = prefix.to_owned();
-    let file = move |(index, path): (usize, &'static str)| {
-        Some((path.strip_prefix(&prefix)?, text_at(index)))
-    };
-    paths().enumerate().filter_map(file)
+    let mut indexes = Vec::from_iter(indexes_with(prefix));
+    indexes.sort_unstable();
+
+    let length = prefix.len();
+    indexes.into_iter().map(move |index| (&FILES[index].0[length..], text_at(index)))
 }
 
 /// The directory of a package in the workspace: `crates/base/core` for `splitbrain-core`.
@@ -102,6 +103,12 @@ pub const fn library_fingerprint() -> u64 {
 /// not change with the manual.
 pub fn fingerprint() -> String {
     format!("{FINGERPRINT:016x}")
+}
+
+/// The files whose paths start with `prefix`. Every course command looks up hundreds.
+fn indexes_with(prefix: &str) -> impl Iterator<Item = usize> {
+    let first = BY_PATH.partition_point(|index| FILES[*index].0 < prefix);
+    BY_PATH[first..].iter().copied().take_while(move |index| FILES[*index].0.starts_with(prefix))
 }
 
 fn text_at(index: usize) -> &'static str {
@@ -160,6 +167,16 @@ mod tests {
         assert_eq!(text("crates/build/sources/Cargo.toml"), Some(original));
         assert_eq!(files.next(), Some(("Cargo.toml", original)));
         assert_eq!(text("crates/build/sources/missing.rs"), None);
+    }
+
+    #[test]
+    fn files_are_found_by_their_path_and_their_prefix() {
+        assert!(paths().all(|path| indexes_with(path).any(|index| FILES[index].0 == path)));
+        assert_eq!([text(""), text("nodes/raft"), text("~")], [None; 3]);
+
+        // The sibling `raft-basic` starts in the same way.
+        let expected = paths().filter_map(|path| path.strip_prefix("nodes/raft/"));
+        assert!(files_in("nodes/raft/").map(|(path, _)| path).eq(expected));
     }
 
     #[test]
