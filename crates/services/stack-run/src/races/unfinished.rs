@@ -7,7 +7,7 @@ use splitbrain_stack_model::config::System;
 use splitbrain_stack_model::text::words;
 
 use super::exceptions::BLANKS;
-use super::facts::{Fact, FactKind, Field};
+use super::facts::{Fact, FactKind, Field, is_word};
 use super::step::Step;
 use super::tables::Table;
 
@@ -15,6 +15,8 @@ use super::tables::Table;
 const QUEUED: &str = "queued";
 const OPEN_STATES: [&str; 7] =
     ["error", "failed", "in_progress", "processing", QUEUED, "running", "started"];
+/// An order or a subscription rightly stays like this until its customer pays.
+const WAITING_STATES: [&str; 2] = ["pending", "trialing"];
 
 /// A row that has a value such as `running` after a step and its job.
 struct OpenRow<'a> {
@@ -59,12 +61,13 @@ fn open_rows<'a>(tables: &'a [Table], row: &'a Fact) -> impl Iterator<Item = Ope
     })
 }
 
-/// An order is rightly `pending` until its customer pays.
 fn is_open(column: &str, value: &str) -> bool {
+    // A place such as Wyoming has letters of both cases.
+    let is_activity = is_word(&[value.into()]) && value.to_lowercase().ends_with("ing");
     let value = value.to_lowercase();
 
     let is_open_here = match words(column).last().map(String::as_str) {
-        Some("status" | "state") => value.ends_with("ing") && value != "pending",
+        Some("status" | "state") => is_activity && !WAITING_STATES.contains(&value.as_str()),
         Some("error") => !BLANKS.contains(&value.as_str()),
         _ => false,
     };
@@ -86,16 +89,21 @@ impl OpenRow<'_> {
         let is_key = |(column, _): &Field| self.table.is_key(column);
         let is_same = |field: &Field| self.row.fields.get(field) == other.fields.get(field);
 
-        let is_same_row = fields().filter(|field| is_key(field)).all(is_same);
         let is_alike = fields().filter(|field| !is_key(field)).all(is_same);
+        let has_key = fields().any(is_key);
+        let is_same_row = fields().filter(|field| is_key(field)).all(is_same);
+        let is_new = self.row.subject.0 == FactKind::Inserted;
+
         let state = other.fields.get(self.field).and_then(|values| values.first());
         let (column, _) = self.field;
 
         match other.subject.0 {
             _ if other.subject.1 != self.table.name => false,
-            FactKind::Deleted => is_same_row,
+            FactKind::Deleted => is_same_row && (has_key || is_alike),
             FactKind::Updated => is_same_row && state.is_some_and(|state| state != self.state),
-            FactKind::Inserted => is_alike && state.is_some_and(|state| !is_open(column, state)),
+            FactKind::Inserted => {
+                is_new && is_alike && state.is_some_and(|state| !is_open(column, state))
+            }
             _ => false,
         }
     }
@@ -117,11 +125,13 @@ impl OpenRow<'_> {
 
         // An error's text may be long, and have secrets.
         let is_status = state.chars().all(|letter| letter.is_alphabetic() || letter == '_');
-        let state = if is_status { state } else { "set" };
+        let (state, check) =
+            if is_status { (*state, "allow it in a `sql` check, or ") } else { ("set", "") };
+
         format!(
             "the background work of {}: {name} stays {state} even without a disturbance. Fix the \
-             job, or raise `settle` under [test] if it is only slow. If that value is final, allow \
-             it in a `sql` check, or add \"{name}\" to `ignore` under [races]",
+             job, or raise `settle` under [test] if it is only slow. If that value is final, \
+             {check}add \"{name}\" to `ignore` under [races]",
             step.name
         )
     }

@@ -210,16 +210,20 @@ impl PairTest {
         let disagreement = self.references.disagreement(&step.facts.concat());
 
         let races = &driver.run.system.races;
-        let is_unexpected = |call: &&Call| call.is_error() && !races.ignores(target(call));
+        let is_unexpected = |call: &&Call| {
+            let names = [call.kind.signature.to_string(), target(call).into()];
+            call.is_error() && !names.iter().any(|name| races.ignores(name))
+        };
 
         if let Some(call) = last.filter(is_unexpected) {
             let mut error = call.result_text().to_owned();
             driver.run.world.record.secrets.hide(&mut error);
+
+            let statement = call.kind.signature.to_string();
             driver.totals.note_uncompared(format!(
-                "the job of {name}, which ends with a failed {} even without a disturbance \
-                 ({error}). If that is intended, add {:?} to `ignore` under [races]",
-                call.kind.signature,
-                target(call)
+                "the job of {name}, which ends with a failed {statement} even without a \
+                 disturbance ({error}). If that is intended, add {statement:?} to `ignore` under \
+                 [races]"
             ));
         } else if let Some(disagreement) = disagreement.filter(|_| has_one_worker) {
             driver.totals.note_uncompared(format!(

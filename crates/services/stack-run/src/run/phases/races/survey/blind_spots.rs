@@ -69,8 +69,10 @@ pub(super) fn note_gaps(driver: &mut Driver<'_, '_>) {
     }));
 
     let tables = database.tables.iter().flat_map(Table::names);
-    let names =
-        Vec::from_iter(tables.chain(written.into_iter().cloned()).chain(database.files.groups()));
+    let failed = run.world.record.calls.iter().filter(|call| call.is_error());
+    let statements = set_of(failed.map(|call| call.kind.signature.to_string()));
+    let others = written.into_iter().cloned().chain(database.files.groups()).chain(statements);
+    let names = Vec::from_iter(tables.chain(others));
     for name in races.unmatched_ignored(&names) {
         totals.notes.insert(format!("{name:?} under [races] matches no table, column or key"));
     }
