@@ -2,6 +2,7 @@
 
 mod stories;
 mod storm;
+mod viewer;
 
 use std::sync::atomic::AtomicBool;
 
@@ -13,9 +14,7 @@ use splitbrain_runner::COULD_NOT_RUN;
 use splitbrain_search::{Session, runs};
 use splitbrain_sim::Subject;
 use splitbrain_term::{Interrupt, nearest, write_out};
-use splitbrain_viewer::show;
 
-use crate::lab::LAB;
 use crate::linked;
 use crate::nodes::{self, Job};
 
@@ -94,7 +93,7 @@ fn partition(node: &str, is_viewed: bool) -> Result<u8> {
         let folder = runs::find(&session.runs, runs::LATEST).ok().filter(|_| has_failed);
         (status.unwrap_or(COULD_NOT_RUN), folder)
     };
-    folder.filter(|_| is_viewed).map_or(Ok(status), |folder| show(&folder, LAB))
+    folder.filter(|_| is_viewed).map_or(Ok(status), |folder| viewer::show(&folder))
 }
 
 /// Shows in a browser how a primary with heartbeats loses an acknowledged write.
@@ -102,7 +101,7 @@ fn view_split_brain() -> Result<u8> {
     let (session, villain) = (Session::here(false), cast_member("primary-backup")?);
     // Ctrl-C must end the server afterwards, and not only set a flag.
     let (_, folder) = splitbrain_demo::lose_a_write(&session, &*villain, &AtomicBool::new(false))?;
-    show(&folder.context("failed to save the run")?, LAB)
+    viewer::show(&folder.context("failed to save the run")?)
 }
 
 /// Shows that a primary with heartbeats loses an acknowledged write, and that a store with majority

@@ -11,7 +11,7 @@ use splitbrain_checkers::show::place::escaped;
 use splitbrain_run_files::open::{self, Kept};
 use splitbrain_search::runs;
 use splitbrain_term::text::shown;
-use splitbrain_term::{Interrupt, write_out};
+use splitbrain_term::write_out;
 
 use crate::lab::Lab;
 use crate::lesson_figure::LessonFigure;
@@ -74,10 +74,6 @@ pub fn show_history(file: &Path, history: Kept, port: Option<u16>, lab: Lab) -> 
 }
 
 fn announce(site: Site, first: &str, port: u16, lab: Lab) -> Result<u8> {
-    // A command that has compiled a node still catches the first Ctrl-C, and only a second one ends
-    // it. The server has nothing to finish, so count the first as already received.
-    Interrupt::on_signals()?.set();
-
     let (listener, page) = listen(port, first)?;
     write_out(&format!(
         "Guide, manual and this directory's runs: {page}\nPress Ctrl-C to stop.\n"

@@ -12,7 +12,6 @@ use splitbrain_runner::play::Told;
 use splitbrain_search::Session;
 use splitbrain_term::{CLEAR_LINE, write_out};
 
-use crate::lab::LAB;
 use crate::nodes::{self, Job};
 
 /// The file extension of scenarios.
@@ -131,7 +130,7 @@ impl Story<'_> {
         write_out(&format!("{}\n\n", self.scenario.title))?;
         let run = self.told.run.as_ref().context("the run was not saved")?;
         std::fs::write(run.join(splitbrain_viewer::pieces::SCENARIO), self.text)?;
-        splitbrain_viewer::show(run, LAB)
+        super::viewer::show(run)
     }
 }
 
