@@ -394,9 +394,9 @@ fn graded_solutions(
         }
         let program = lab.snapshot(folder);
         let saved = cache::load(&lab.root, &program, folder.name);
-        // A sandboxed test is deterministic, so repeating it would give the same grade.
+        // A sandboxed test is deterministic, but a dependency may have changed unseen.
         let is_proven = lab.held_by(folder, &program.version()).contains(&Medal::Proven);
-        let is_settled = is_proven && folder.kind.is_sandboxed;
+        let is_settled = is_proven && folder.kind.is_sandboxed && program.dependencies.is_empty();
         if let Some(graded) = saved.filter(|_| is_settled || scope == Scope::Store) {
             warn_of_links(lab, folder, &program)?;
             claimed.push(Claim::new(lab, folder, &graded)?);
