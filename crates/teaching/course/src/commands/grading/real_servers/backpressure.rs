@@ -12,6 +12,9 @@ use super::resource_usage::memory_kb;
 
 /// A server that has grown so much has missed its limit. More would only harm this machine.
 const GROWTH_KB_MAX: u64 = 150_000;
+/// A server has stopped queueing responses if it grows by less than one step in this time.
+const STEADY: Duration = Duration::from_secs(3);
+const GROWTH_KB_STEP: u64 = 1_000;
 
 pub(super) fn absurd_input(cluster: &mut Cluster<'_>, seed: u64) -> Result<()> {
     cluster.start(N2)?;
@@ -55,19 +58,30 @@ pub(super) fn deaf_client(cluster: &mut Cluster<'_>) -> Result<u64> {
     cluster.moment = "while another client sent GETs without reading, ".into();
     let (process, flood) = (cluster.process(N1), encoded("GET large").repeat(40_000));
     let (before, mut growth, mut sent) = (memory_kb(process)?, 0, 0);
-    let has_burst = cluster.site.within(Duration::from_secs(3), || {
-        // Only a server that has kept up with a trickle gets the flood.
-        let rest = &flood[sent % flood.len()..];
-        sent += deaf.offer(if sent < 100_000 { &rest[..2_000] } else { rest }).unwrap_or(0);
-        growth = memory_kb(process)?.saturating_sub(before).max(growth);
-        Ok((growth > GROWTH_KB_MAX).then_some(()))
-    })?;
-    if has_burst.is_none() {
-        cluster.client(N1)?.insist("SET a 1", OK)?;
-        cluster.moment = "after a client disconnected without reading its responses, ".into();
-        drop(deaf);
-        cluster.client(N1)?.insist("GET a", &bulk("1"))?;
+
+    // A slow server or a busy machine takes longer to fill a queue, so go on while it grows.
+    loop {
+        let next_step = growth + GROWTH_KB_STEP;
+        let grown = cluster.site.within(STEADY, || {
+            // Only a server that has kept up with a trickle gets the flood.
+            let rest = &flood[sent % flood.len()..];
+            sent += deaf.offer(if sent < 100_000 { &rest[..2_000] } else { rest }).unwrap_or(0);
+            growth = memory_kb(process)?.saturating_sub(before).max(growth);
+            Ok((growth >= next_step).then_some(()))
+        })?;
+
+        if growth > GROWTH_KB_MAX {
+            return Ok(growth / 1_000);
+        }
+        if grown.is_none() {
+            break;
+        }
     }
+
+    cluster.client(N1)?.insist("SET a 1", OK)?;
+    cluster.moment = "after a client disconnected without reading its responses, ".into();
+    drop(deaf);
+    cluster.client(N1)?.insist("GET a", &bulk("1"))?;
     Ok(growth / 1_000)
 }
 
