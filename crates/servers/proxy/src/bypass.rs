@@ -17,7 +17,7 @@ use std::{fs, io, thread};
 
 use splitbrain_process::Processes;
 
-use crate::socket_table::{self, Entry};
+use crate::socket_table::{self, Entry, socket_inode};
 
 const SCAN_INTERVAL: Duration = Duration::from_millis(200);
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(2);
@@ -220,11 +220,6 @@ impl<K: Copy + Ord> Scanner<K> {
 
 fn is_local(entry: &Entry) -> bool {
     entry.remote.ip().is_loopback() || entry.remote.ip() == entry.local.ip()
-}
-
-fn socket_inode(file: io::Result<fs::DirEntry>) -> Option<u32> {
-    let target = fs::read_link(file.ok()?.path()).ok()?;
-    target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
 }
 
 #[cfg(test)]

@@ -7,11 +7,13 @@
 //! Nothing passes between them until their owner hands one endpoint's [`Segment`]s to the other, so
 //! the owner decides what a fault is. Server tests relay everything unless a link is cut, while
 //! `system.toml` tests send each segment through their network model. A [`UdpRelay`] forwards
-//! datagrams. A [`BypassMonitor`] detects connections that avoid the proxy.
+//! datagrams. A [`BypassMonitor`] detects connections that avoid the proxy, and [`Callers`] tells
+//! which program has opened one.
 //!
 //! This crate is internal and has no stable API.
 
 mod bypass;
+mod callers;
 mod endpoint;
 mod listener;
 pub mod placeholders;
@@ -19,6 +21,7 @@ mod socket_table;
 mod udp;
 
 pub use bypass::BypassMonitor;
+pub use callers::Callers;
 pub use endpoint::{Endpoint, Segment};
 pub use listener::Listener;
 pub use udp::UdpRelay;

@@ -38,12 +38,6 @@ impl Listener {
         let (stream, source) = self.socket.accept().ok()?;
         Some((Endpoint::new(stream), source.port()))
     }
-
-    /// Finds the index of the process group that connected from `source_port`. This takes
-    /// milliseconds and works only on Linux.
-    pub fn caller(&self, source_port: u16, groups: &[Option<u32>]) -> Option<usize> {
-        splitbrain_process::caller(source_port, self.address.port(), groups)
-    }
 }
 
 impl AsFd for Listener {

@@ -3,7 +3,8 @@
 //! The netlink interface that `ss` uses, sock_diag(7), is much faster than `/proc/net/tcp`,
 //! which matters for short connections. Some sandboxes lack it, so `/proc` is the fallback.
 
-use std::io::Read;
+use std::fs;
+use std::io::{self, Read};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -42,6 +43,12 @@ pub(crate) fn all() -> Vec<Entry> {
 /// Only open connections, which is faster.
 pub(crate) fn open() -> Vec<Entry> {
     list(OPEN_STATES)
+}
+
+/// The inode of an entry in `/proc/PID/fd`, if it is a socket.
+pub(crate) fn socket_inode(file: io::Result<fs::DirEntry>) -> Option<u32> {
+    let target = fs::read_link(file.ok()?.path()).ok()?;
+    target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
 }
 
 fn list(states: u32) -> Vec<Entry> {
@@ -115,7 +122,7 @@ fn from_proc(family: u8, states: u32) -> Vec<Entry> {
         (states.checked_shr(state.into())? & 1 == 1).then_some(entry)
     };
     let file = if family == AF_INET { "/proc/net/tcp" } else { "/proc/net/tcp6" };
-    std::fs::read_to_string(file).unwrap_or_default().lines().filter_map(entry).collect()
+    fs::read_to_string(file).unwrap_or_default().lines().filter_map(entry).collect()
 }
 
 fn ip_at_offset(family: u8, bytes: &[u8], offset: usize) -> Option<IpAddr> {

@@ -5,7 +5,8 @@ use std::net::SocketAddr;
 
 use mio::Registry;
 use splitbrain_core::NodeId;
-use splitbrain_process::{Ports, knows_callers};
+use splitbrain_process::Ports;
+use splitbrain_proxy::Callers;
 
 use super::Options;
 use super::links::Links;
@@ -60,7 +61,7 @@ impl Layout {
         registry: &Registry,
     ) -> io::Result<Self> {
         let arguments = placeholders::completed(&options.arguments, program.spare);
-        if uses(&arguments, |name| name.starts_with("advertised")) && !knows_callers() {
+        if uses(&arguments, |name| name.starts_with("advertised")) && !Callers::are_known() {
             return Err(io::Error::other("advertised addresses need Linux; use {peers}"));
         }
         let count = usize::from(options.servers);

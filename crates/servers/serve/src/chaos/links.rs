@@ -7,12 +7,13 @@
 //! A `Hold` cut keeps connections open and delivers their data afterwards. A `Drop` cut closes
 //! them. During both, new connections wait and datagrams are dropped.
 
+use std::cell::LazyCell;
 use std::io;
 use std::net::SocketAddr;
 
 use mio::Registry;
 use splitbrain_core::{CutMode, NodeId};
-use splitbrain_proxy::{Endpoint, Listener, UdpRelay};
+use splitbrain_proxy::{Callers, Endpoint, Listener, UdpRelay};
 
 /// How many connections to an advertised address may wait for a cut to end.
 const PENDING_MAX: usize = 16;
@@ -78,17 +79,23 @@ impl Links {
     /// Hands new connections on advertised addresses to their callers' links. `groups` has each
     /// server's process group. A connection from an unknown caller is never cut.
     pub(super) fn admit(&mut self, groups: &[Option<u32>]) {
-        for index in 0..self.0.len() {
-            let to = self.0[index].to.index();
-            while self.0[index].is_loop()
-                && let Some((endpoint, port)) = self.0[index].listener.accept()
-            {
-                // Skip the slow lookup for a server that is down: its peers retry constantly.
-                let from = groups[to].and_then(|_| self.0[index].listener.caller(port, groups));
-                let link = &mut self.0[from.unwrap_or(to) * groups.len() + to];
-                if link.cuts == 0 || link.pending.len() < PENDING_MAX {
-                    link.pending.push(endpoint);
-                }
+        // Accept everything first. On a busy machine, servers can connect again faster than their
+        // connections could be looked up one by one, and then nothing would ever be forwarded.
+        let mut accepted = Vec::new();
+        for link in self.0.iter().filter(|link| link.is_loop()) {
+            while let Some((endpoint, from_port)) = link.listener.accept() {
+                let to_port = link.listener.address().port();
+                accepted.push((endpoint, link.to.index(), from_port, to_port));
+            }
+        }
+
+        let callers = LazyCell::new(|| Callers::now(groups));
+        for (endpoint, to, from_port, to_port) in accepted {
+            // Skip the slow lookup for a server that is down: its peers retry constantly.
+            let from = groups[to].and_then(|_| callers.find(from_port, to_port));
+            let link = &mut self.0[from.unwrap_or(to) * groups.len() + to];
+            if link.cuts == 0 || link.pending.len() < PENDING_MAX {
+                link.pending.push(endpoint);
             }
         }
     }
