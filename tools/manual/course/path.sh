@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 
+# In JavaScript, the shop needs no compiler.
+expect 0 'main.js' splitbrain reset shop --language javascript
 start 'shop-charge' splitbrain watch shop
 stop
 start 'store-log' splitbrain watch store

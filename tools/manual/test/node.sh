@@ -10,6 +10,6 @@ listing rust 1 >src/main.rs
 
 expect 1 'SET-LOST' cargo run
 expect 1 'SET-LOST' cargo run -- replay latest
-expect 1 'SET-LOST' cargo run -- explore --crashes 1 --expiries 2
-expect 1 'SET-LOST' cargo run -- explore --around-seed 7
+expect 0 'holds in every run' cargo run -- explore --crashes 1 --expiries 2
+expect 2 'state limit' cargo run -- explore --around-seed 7
 expect 1 'SET-LOST' cargo run --release -- campaign --seeds 0..100 --out results
