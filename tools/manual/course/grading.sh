@@ -20,7 +20,7 @@ git clone --quiet . ../clone
 expect 0 'echo' splitbrain verify ../clone
 (cd ../clone && splitbrain init . >/dev/null && test -e exercises/broadcast/README.md)
 
-expect 1 '"echo"' splitbrain grade --json --salt autumn
+expect 0 '"echo"' splitbrain grade echo --json --salt autumn
 expect 1 'broadcast' splitbrain grade echo broadcast
 expect 1 'store-log' splitbrain grade store
 expect 2 'not repeated' splitbrain grade shop

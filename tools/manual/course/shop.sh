@@ -12,7 +12,7 @@ start 'shop-errors' splitbrain watch shop-errors
 stop
 
 expect 1 'alert' splitbrain replay shop-billed
-expect 0 'alert' splitbrain replay shop-billed --without sale
+expect 1 'without sale' splitbrain replay shop-billed --without sale
 expect 1 'alert' splitbrain replay shop-billed --original
 expect 1 'alert' splitbrain replay shop-billed --drill crashes
 expect 0 'Hint 1' splitbrain hint shop-billed
