@@ -20,6 +20,8 @@ opens
 start 'http://' splitbrain check history.edn --view
 opens
 
-expect 0 'start/install.md' splitbrain view manual
+start 'http://' splitbrain view manual
+opens
+
 expect 0 '# Install' splitbrain view start/install
 expect 0 'Request lists' splitbrain view reference/clients
