@@ -21,6 +21,9 @@ const SMALL_SAMPLE_RATE_MIN: u64 = 5;
 const SMALL_SAMPLE: u64 = 100;
 /// This many successes in each run are enough at any rate, as under overload or contention.
 const PLENTY: u64 = 1_000;
+/// A search with that many in total only needs this rate. If followers turn clients away, a correct
+/// cluster of five serves at most a fifth of the requests, even without faults.
+const LARGE_SEARCH_RATE_MIN: u64 = 20;
 /// Fewer attempts than these say nothing about a rate, for one kind and for all kinds together.
 const KIND_ATTEMPTS_MIN: u64 = 5;
 const ATTEMPTS_MIN: u64 = 10;
@@ -146,6 +149,12 @@ impl Successes {
         }
 
         let total = self.total();
+        let is_large_search = runs > 1 && total.succeeded >= PLENTY;
+        let is_served = |counts: &Counts| !counts.is_below(LARGE_SEARCH_RATE_MIN, runs);
+        if is_large_search && self.kinds.values().all(is_served) {
+            return None;
+        }
+
         if total.is_too_few(runs) {
             return Some(format!("{}, which is too few to check", total.describe("operation")));
         }
@@ -247,6 +256,16 @@ mod tests {
     fn a_thousand_successes_are_enough_for_one_run_but_not_for_many() {
         check(1, &[("txn", 1_000, 50_000)], None);
         check(200, &[("txn", 1_000, 50_000)], Some("only 1000 of 50000 operations succeeded"));
+    }
+
+    #[test]
+    fn a_large_search_may_have_a_lower_rate_for_each_kind() {
+        check(200, &[("read", 5_000, 45_000), ("cas", 800, 8_000)], None);
+        check(
+            200,
+            &[("read", 5_000, 45_000), ("cas", 80, 8_000)],
+            Some("only 5080 of 53000 operations succeeded"),
+        );
     }
 
     #[test]
