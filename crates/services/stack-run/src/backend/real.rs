@@ -3,6 +3,7 @@
 //! A client prints `invoke` before it sends its request. To preserve that order, sockets are read
 //! before pipes, but the output from pipes is reported first.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::{self, File};
 use std::io::{self, PipeReader, Read};
@@ -19,7 +20,7 @@ use nix::unistd::User;
 use splitbrain_machine::wire::Kind as Packet;
 use splitbrain_machine::{VARIABLES, folders};
 use splitbrain_process::{Group, Signal as Unix};
-use splitbrain_proxy::{BypassMonitor, Endpoint, Listener};
+use splitbrain_proxy::{BypassMonitor, Callers, Endpoint, Listener};
 use splitbrain_stack_model::config::{Role, System, Target};
 use splitbrain_stack_model::ids::{ConnectionId, HostId, Side};
 use splitbrain_stack_model::time::MS;
@@ -155,22 +156,29 @@ impl<'a> Real<'a> {
     }
 
     fn accept(&mut self, events: &mut Vec<Event>) {
+        // One snapshot of the callers serves all connections that are waiting.
+        let mut accepted = Vec::new();
         for (listener, (known, to)) in &self.listeners {
             while let Some((endpoint, source_port)) = listener.accept() {
-                let group = |host| self.processes.get(&host).map(|it| it.group.child.id());
-                let from = known.or_else(|| {
-                    let groups = Vec::from_iter(self.system.hosts.keys().map(group));
-                    listener.caller(source_port, &groups).map(HostId)
-                });
-                // If the OS cannot identify the caller, no partition cuts the connection.
-                let from = from.unwrap_or(self.system.hosts_of(*to)[0]);
-                let socket = Socket { endpoint, host: from };
-                let (connection, syn) =
-                    (ConnectionId(self.uses_peer_port.len()), Packet::Syn { client_port: 0 });
-                self.uses_peer_port.push(known.is_none());
-                self.sockets.insert((connection, Side::Caller), socket);
-                events.push(Event::Connect { connection, from, to: *to, syn });
+                accepted.push((endpoint, (source_port, listener.address().port()), *known, *to));
             }
+        }
+
+        let group = |host| self.processes.get(&host).map(|it| it.group.child.id());
+        let groups = Vec::from_iter(self.system.hosts.keys().map(group));
+        let callers = LazyCell::new(|| Callers::now(&groups));
+
+        for (endpoint, (source_port, port), known, to) in accepted {
+            // If the OS cannot identify the caller, no partition cuts the connection.
+            let from = known.or_else(|| callers.find(source_port, port).map(HostId));
+            let from = from.unwrap_or(self.system.hosts_of(to)[0]);
+
+            let socket = Socket { endpoint, host: from };
+            let (connection, syn) =
+                (ConnectionId(self.uses_peer_port.len()), Packet::Syn { client_port: 0 });
+            self.uses_peer_port.push(known.is_none());
+            self.sockets.insert((connection, Side::Caller), socket);
+            events.push(Event::Connect { connection, from, to, syn });
         }
     }
 
